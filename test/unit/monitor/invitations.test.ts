@@ -1,17 +1,15 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { invitationId, joinProof, type JoinRequest } from '../../../src/api/join.js';
 import { Invitations } from '../../../src/monitor/invitations.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { createSealKey } from '../../../src/platform/seal.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const KEY = '5e'.repeat(32);
 const LAPSE_MS = 60_000;
 
 describe('an invitation for two hosts', () => {
-  let dir = '';
+  const at = useTempDirectory();
   let nowUnixMs = 0;
   let members: string[] = [];
   let running: string[] = [];
@@ -19,7 +17,7 @@ describe('an invitation for two hosts', () => {
 
   function open(): Invitations {
     return new Invitations({
-      file: join(dir, 'invitations.json'),
+      file: at('invitations.json'),
       members: () => ({ hosts: members.map((host) => `${host}:26379`), servers: {}, admissions: [] }),
       running: () => running,
       level: () => 1,
@@ -37,15 +35,11 @@ describe('an invitation for two hosts', () => {
   const reserve = (...hosts: string[]) => Promise.all(hosts.map((host) => ask('reserve', host)));
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-invitations-'));
     [nowUnixMs, members, running] = [0, [], []];
     invitations = open();
     invitations.add({ key: KEY, content: 'locked', hosts: 2, expiresMs: 3_600_000 });
   });
-  afterEach(async () => {
-    await invitations.close();
-    rmSync(dir, { recursive: true });
-  });
+  afterEach(() => invitations.close());
 
   it('has places for two of three that begin at once, also after a restart', async () => {
     const busy = 'this token is reserved for the join of a, b';

@@ -23,14 +23,16 @@ describe('the snapshot cache', () => {
     return { timers, fake, close, readAgain };
   };
 
-  it('is computed once per TTL, however often clients query it', () => {
-    const { timers, readAgain } = setUp();
-    for (let n = 0; n < 1000; n += 1) expect(readAgain()).to.equal(1);
-    timers.advance(9);
-    expect(readAgain()).to.equal(1);
-    timers.advance(1);
-    expect(readAgain()).to.equal(2);
-  });
+  for (const groups of [1, 500]) {
+    it(`is computed once per TTL, however often clients query one of ${groups} groups`, () => {
+      const { timers, readAgain } = setUp(groups);
+      for (let n = 0; n < 1000; n += 1) expect(readAgain()).to.equal(1);
+      timers.advance(9);
+      expect(readAgain()).to.equal(1);
+      timers.advance(1);
+      expect(readAgain()).to.equal(2);
+    });
+  }
 
   it('is recomputed after an event', () => {
     const { fake, close, readAgain } = setUp();
@@ -51,15 +53,6 @@ describe('the snapshot cache', () => {
     expect(readAgain()).to.equal(2);
     fake.emitEvent('telemetry', { kind: 'pauseEnded' });
     expect(readAgain(100)).to.equal(3);
-  });
-
-  it('is just as fresh when there are many groups', () => {
-    const { timers, readAgain } = setUp(500);
-    readAgain();
-    timers.advance(9);
-    expect(readAgain()).to.equal(1);
-    timers.advance(1);
-    expect(readAgain()).to.equal(2);
   });
 
   it('is not cached while a group is not running', () => {

@@ -1,25 +1,20 @@
 import { execFileSync } from 'node:child_process';
-import { constants, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { constants, openSync, readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { AppError } from '../../../src/platform/errors.js';
 import { createLog, LogTail } from '../../../src/platform/log.js';
 import { readLogLines } from '../../kit/log-lines.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { useTempDirectory } from './temp-directory.js';
 
 describe('createLog', () => {
-  let directory = '';
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-log-'));
-  });
-  afterEach(() => rmSync(directory, { recursive: true }));
+  const at = useTempDirectory();
 
   const open = (name: string) =>
     createLog({
       level: 'info',
-      descriptor: openSync(join(directory, name), 'a'),
+      descriptor: openSync(at(name), 'a'),
       name: 'ts01',
       onFault: (error) => expect.fail(error.message),
     });
@@ -31,7 +26,7 @@ describe('createLog', () => {
       owned.log.debug({}, 'not shown');
       await owned.close();
     }
-    const events = readLogLines(readFileSync(join(directory, 'log'), 'utf8'));
+    const events = readLogLines(readFileSync(at('log'), 'utf8'));
     expect(events.map(({ msg, round, monitor }) => ({ msg, round, monitor }))).to.deep.equal([
       { msg: 'started', round: 1, monitor: 'ts01' },
       { msg: 'started', round: 2, monitor: 'ts01' },
@@ -43,7 +38,7 @@ describe('createLog', () => {
     await owned.close();
     owned.log.warn({}, 'late');
     await owned.close();
-    expect(readFileSync(join(directory, 'log'), 'utf8')).to.equal('');
+    expect(readFileSync(at('log'), 'utf8')).to.equal('');
   });
 
   it('logs the message and the stack of an error, but never the arguments of a command', async () => {
@@ -55,7 +50,7 @@ describe('createLog', () => {
     owned.log.warn({ err: Object.assign(error, { previousErrors: [cause] }) }, 'failed');
     owned.log.warn({ err: 'no error at all' }, 'failed');
     await owned.close();
-    const text = readFileSync(join(directory, 'log'), 'utf8');
+    const text = readFileSync(at('log'), 'utf8');
     expect(text).to.not.include('watchword');
     const [first = '', second = ''] = text.split('\n');
     const { err } = JSON.parse(first) as { err: Record<string, unknown> };
@@ -66,7 +61,7 @@ describe('createLog', () => {
   });
 
   it('reports how many lines were dropped while the reader stalled', async () => {
-    const pipe = join(directory, 'pipe');
+    const pipe = at('pipe');
     execFileSync('mkfifo', [pipe]);
     const reader = new Socket({ fd: openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK) });
     const owned = open('pipe');

@@ -1,22 +1,19 @@
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { openEventFile } from '../../../../src/events/history/event-file.js';
 import type { Entry } from '../../../../src/events/history/event-list.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { entry } from './entries.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 describe('the event file', () => {
-  let directory = '';
+  const at = useTempDirectory();
   const logged: string[] = [];
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-events-'));
     logged.length = 0;
   });
-  afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  const path = () => join(directory, 'data', 'events.jsonl');
+  const path = () => at('data', 'events.jsonl');
   const log = { warn: (_fields: object, text: string) => void logged.push(text) };
   const open = () => openEventFile({ file: path(), log, timers: createManualTimers() });
   /** Writes the entries one by one, and returns what the next start reads. */
@@ -63,12 +60,12 @@ describe('the event file', () => {
 
   it('catches up after a failed write, and the monitor continues', async () => {
     const file = await open();
-    writeFileSync(join(directory, 'data'), 'a file in the place of the directory');
+    writeFileSync(at('data'), 'a file in the place of the directory');
     file.append([entry(5, 1)], () => [entry(5, 1)]);
     await file.close();
     expect(existsSync(path())).to.equal(false);
     expect(logged).to.deep.equal(['cannot write the event history']);
-    rmSync(join(directory, 'data'));
+    rmSync(at('data'));
     file.append([entry(5, 2)], () => [entry(5, 1), entry(5, 2)]);
     await file.close();
     expect((await open()).entries).to.deep.equal([entry(5, 1), entry(5, 2)]);

@@ -1,23 +1,10 @@
 import { expect } from 'chai';
-import { eventDocument, type EventDocument } from '../../../../src/api/event.js';
-import { createEventList } from '../../../../src/events/history/event-list.js';
+import type { EventDocument } from '../../../../src/api/event.js';
 import { latestChange } from '../../../../src/events/history/latest-change.js';
-import { entry } from './entries.js';
-import { eventsOfTwoFailovers } from '../../../kit/worlds/recording-world.js';
-
-/** What happened in two failovers, as all monitors report it. */
-function eventsOfAll() {
-  const list = createEventList();
-  for (const [monitor, events] of eventsOfTwoFailovers()) {
-    for (const [number, event] of events.entries()) {
-      list.add({ number: number + 1, event: eventDocument('g', event, monitor) });
-    }
-  }
-  return list.events();
-}
+import { entry, twoFailovers } from './entries.js';
 
 describe('the latest change of master', () => {
-  const events = eventsOfAll();
+  const events = twoFailovers();
   const COMPLETE = [
     'master-down',
     'election-started',

@@ -1,24 +1,21 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { openProgressFile } from '../../../../src/events/notifications/progress-file.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 describe('the progress file', () => {
-  let directory = '';
+  const at = useTempDirectory();
   const logged: string[] = [];
   const timers = createManualTimers();
-  const path = () => join(directory, 'data', 'notifications.json');
+  const path = () => at('data', 'notifications.json');
   const log = { warn: (_fields: object, text: string) => void logged.push(text) };
   const open = () => openProgressFile({ file: path(), log, timers });
   const doneUpTo = (number: number) => ({ g: { 'mail ops': { upTo: { '10.0.0.5:26379': number }, since: 5 } } });
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-progress-'));
     logged.length = 0;
   });
-  afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
   it('has the latest progress after a restart', async () => {
     const file = await open();
@@ -42,11 +39,11 @@ describe('the progress file', () => {
   });
 
   it('does not stop the monitor if it is damaged or cannot be written', async () => {
-    writeFileSync(join(directory, 'data'), 'a file in the place of the directory');
+    writeFileSync(at('data'), 'a file in the place of the directory');
     const file = await open();
     file.save(() => doneUpTo(1));
     await file.close();
-    rmSync(join(directory, 'data'));
+    rmSync(at('data'));
     expect((await open()).done).to.deep.equal({});
     expect(logged).to.deep.equal(['cannot read the notification progress', 'cannot save the notification progress']);
   });

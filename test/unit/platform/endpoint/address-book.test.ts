@@ -1,16 +1,15 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { setImmediate as settle } from 'node:timers/promises';
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { AddressBook } from '../../../../src/platform/endpoint/address-book.js';
 import { listenerOf } from '../../../../src/platform/endpoint/resolver.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { useTempDirectory } from '../temp-directory.js';
 
 describe('the address book', () => {
   const timers = createManualTimers();
-  let directory: string;
+  const at = useTempDirectory();
   let answer: () => Promise<readonly string[]>;
   let lookups: number;
   let book: AddressBook;
@@ -18,7 +17,7 @@ describe('the address book', () => {
   const answerWith = (...addresses: string[]) => (answer = () => Promise.resolve(addresses));
   const fail = () => (answer = () => Promise.reject(Object.assign(new Error('no'), { code: 'ENOTFOUND' })));
   const hang = () => (answer = () => new Promise(() => undefined));
-  const file = () => join(directory, 'not-yet-created', 'addresses.json');
+  const file = () => at('not-yet-created', 'addresses.json');
   const create = (path = file()) => {
     const lookUp = () => ((lookups += 1), answer());
     return new AddressBook({
@@ -32,17 +31,13 @@ describe('the address book', () => {
   const nextRound = () => (timers.advance(5000), settle());
 
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-addresses-'));
     lookups = 0;
     answerWith('10.0.0.2');
     book = create();
     await book.start();
   });
 
-  afterEach(async () => {
-    await book.close();
-    rmSync(directory, { recursive: true });
-  });
+  afterEach(() => book.close());
 
   it('follows a host to its new address', async () => {
     answerWith('10.0.0.12');
@@ -85,8 +80,8 @@ describe('the address book', () => {
   });
 
   it('ignores a file with anything but IP addresses', () => {
-    writeFileSync(join(directory, 'damaged'), '{"db2": ["10.0.0.2 trust"]}');
-    expect(create(join(directory, 'damaged')).addressesOf('db2')).to.deep.equal([]);
+    writeFileSync(at('damaged'), '{"db2": ["10.0.0.2 trust"]}');
+    expect(create(at('damaged')).addressesOf('db2')).to.deep.equal([]);
   });
 
   it('resolves a new name on demand, and does not report it', async () => {

@@ -1,30 +1,26 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { openLineCoprocess, type LineCoprocess } from '../../../../src/platform/processes/coprocess.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { useTempDirectory } from '../temp-directory.js';
 
 const TIMEOUT_MS = 1000;
 
 describe('a socket-activated coprocess', () => {
-  let directory: string;
-  let path: string;
+  const at = useTempDirectory();
+  const path = () => at('program');
   let server: Server;
   let connections: Socket[];
   let program: LineCoprocess;
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-socket-'));
-    path = join(directory, 'program');
     connections = [];
   });
   afterEach(async () => {
     await program.close();
     await new Promise((resolve) => server.close(resolve));
-    rmSync(directory, { recursive: true });
   });
 
   /** Emulates socket activation with an echo server. */
@@ -34,12 +30,12 @@ describe('a socket-activated coprocess', () => {
         // A client that has timed out is gone before its echo.
         connections.push(socket.on('data', (bytes) => socket.write(bytes)).on('error', () => socket.destroy()));
       });
-      server.listen(path, resolve);
+      server.listen(path(), resolve);
     });
   const open = () => {
     const timers = createManualTimers();
     const ends: string[] = [];
-    const launcher = { name: 'quorate-x', command: ['/nothing'], socket: path } as const;
+    const launcher = { name: 'quorate-x', command: ['/nothing'], socket: path() } as const;
     program = openLineCoprocess({
       launcher,
       timers,
@@ -122,7 +118,7 @@ describe('a socket-activated coprocess', () => {
     server = createServer();
     open();
     const answer = await program.ask('one', TIMEOUT_MS);
-    expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${path}`);
-    expect(existsSync(path)).to.equal(false);
+    expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${path()}`);
+    expect(existsSync(path())).to.equal(false);
   });
 });

@@ -1,27 +1,20 @@
-import { readFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createRunCommand } from '../../../../src/platform/processes/run-command.js';
 import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
+import { useTempDirectory } from '../temp-directory.js';
 
 const run = createRunCommand({ timers });
 
 describe('a command', () => {
-  let dir: string;
-
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-command-'));
-  });
-
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
+  const at = useTempDirectory();
 
   /** A script that starts a daemon, records its PID and hangs. */
-  const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${join(dir, 'pid')}); sleep 60`];
+  const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${at('pid')}); sleep 60`];
   const isAlive = () => {
-    const stat = readProcStat(Number(readFileSync(join(dir, 'pid'), 'utf8')));
+    const stat = readProcStat(Number(readFileSync(at('pid'), 'utf8')));
     return stat !== null;
   };
 
@@ -36,9 +29,9 @@ describe('a command', () => {
   });
 
   it('succeeds even if a descendant holds its output open', async () => {
-    expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${join(dir, 'pid')}`], 5000)).to.equal(null);
+    expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${at('pid')}`], 5000)).to.equal(null);
     expect(isAlive()).to.equal(true);
-    process.kill(Number(readFileSync(join(dir, 'pid'), 'utf8')));
+    process.kill(Number(readFileSync(at('pid'), 'utf8')));
   });
 
   it('is killed with its descendants on timeout', async () => {
@@ -49,12 +42,12 @@ describe('a command', () => {
   it('is killed with its descendants on cancellation, and does not start if already cancelled', async () => {
     const control = new AbortController();
     const running = run(waiting(), 5000, control.signal);
-    await waitFor('the program to run', () => readIfThere(join(dir, 'pid')) !== '');
+    await waitFor('the program to run', () => readIfThere(at('pid')) !== '');
     control.abort();
     expect(await running).to.include('cancelled');
     expect(isAlive()).to.equal(false);
-    expect(await run(['/bin/sh', '-c', `echo >${join(dir, 'begun')}`], 5000, control.signal)).to.include('cancelled');
-    expect(readIfThere(join(dir, 'begun'))).to.equal('');
+    expect(await run(['/bin/sh', '-c', `echo >${at('begun')}`], 5000, control.signal)).to.include('cancelled');
+    expect(readIfThere(at('begun'))).to.equal('');
   });
 });
 

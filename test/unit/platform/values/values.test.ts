@@ -4,6 +4,9 @@ import { endpoint, hostAddress } from '../../../../src/platform/values/address.j
 import { url } from '../../../../src/platform/values/word.js';
 import { duration, lag, size, wholeSeconds } from '../../../../src/platform/values/quantity.js';
 
+const outcomeOf = <T>(reading: { value: T } | { problem: string }) =>
+  'value' in reading ? reading.value : reading.problem;
+
 describe('configuration value parsing', () => {
   const durations: readonly [unknown, number | string][] = [
     ['500ms', 500],
@@ -24,8 +27,7 @@ describe('configuration value parsing', () => {
   ];
   for (const [text, expected] of durations) {
     it(`reads the duration ${JSON.stringify(text)}: ${expected}`, () => {
-      const reading = duration('100ms', '1h').read(text);
-      expect('value' in reading ? reading.value : reading.problem).to.equal(expected);
+      expect(outcomeOf(duration('100ms', '1h').read(text))).to.equal(expected);
     });
   }
 
@@ -37,8 +39,7 @@ describe('configuration value parsing', () => {
     ['11m', 'is out of range'],
   ] as const) {
     it(`reads ${text} in whole seconds: ${expected}`, () => {
-      const reading = wholeSeconds('1s', '10m').read(text);
-      expect('value' in reading ? reading.value : reading.problem).to.equal(expected);
+      expect(outcomeOf(wholeSeconds('1s', '10m').read(text))).to.equal(expected);
     });
   }
 
@@ -55,8 +56,7 @@ describe('configuration value parsing', () => {
   ];
   for (const [text, expected] of sizes) {
     it(`reads the size ${JSON.stringify(text)}: ${expected}`, () => {
-      const reading = size('0B', '1GB').read(text);
-      expect('value' in reading ? reading.value : reading.problem).to.equal(expected);
+      expect(outcomeOf(size('0B', '1GB').read(text))).to.equal(expected);
     });
   }
 
@@ -70,8 +70,7 @@ describe('configuration value parsing', () => {
   ];
   for (const [text, expected] of lags) {
     it(`reads the lag ${JSON.stringify(text)}: ${JSON.stringify(expected)}`, () => {
-      const reading = lag('1h', '1GB').read(text);
-      expect('value' in reading ? reading.value : reading.problem).to.deep.equal(expected);
+      expect(outcomeOf(lag('1h', '1GB').read(text))).to.deep.equal(expected);
     });
   }
 

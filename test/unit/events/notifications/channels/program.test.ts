@@ -1,34 +1,29 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createProgram } from '../../../../../src/events/notifications/channels/program.js';
 import { problemText, messageOf } from '../../../../../src/events/notifications/channels/channel.js';
 import { createRunCommand } from '../../../../../src/platform/processes/run-command.js';
 import { systemTimers as timers } from '../../../../../src/platform/timers.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 describe('a program that receives events', () => {
-  let directory = '';
-  before(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-program-'));
-  });
-  after(() => rmSync(directory, { recursive: true }));
+  const at = useTempDirectory();
 
   const programOf = (script: string) => {
-    const file = join(directory, 'hook');
+    const file = at('hook');
     writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     return createProgram({ command: [file, 'own'], run: createRunCommand({ timers }) });
   };
 
   it('is run even for an event whose text contains control characters', async () => {
-    const output = join(directory, 'strange');
+    const output = at('strange');
     await programOf(`echo "$7" > ${output}`).send([messageOf({ ...SERVER_UP, text: 'a\0b\nc' }, () => [])]);
     expect(readFileSync(output, 'utf8')).to.equal('a?b?c\n');
   });
 
   it('receives the old master, the new master and the reasons as arguments', async () => {
-    const output = join(directory, 'output');
+    const output = at('output');
     const program = programOf(`for word; do echo "$word"; done >> ${output}`);
     await program.send([NEW_MASTER]);
     await program.send([SERVER_UP]);
@@ -56,6 +51,6 @@ describe('a program that receives events', () => {
     const problem = await programOf('echo no space >&2; exit 3')
       .send([SERVER_UP])
       .then(() => null, problemText);
-    expect(problem).to.equal(`${join(directory, 'hook')}: no space`);
+    expect(problem).to.equal(`${at('hook')}: no space`);
   });
 });
