@@ -1,39 +1,16 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import type { AppError } from '../../../src/platform/errors.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
 import { stateIn } from '../../../src/store/state-reader.js';
-import { openStore, type Store } from '../../../src/store/store.js';
-import { RUN_ID, record, recordsOf } from './records.js';
+import type { Store } from '../../../src/store/store.js';
+import { record, recordsOf } from './records.js';
+import { refusal, useStores } from './store-bed.js';
 
 describe('the journal of the store', () => {
-  let directory = '';
-  let stores: Store[] = [];
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-journal-'));
-    stores = [];
-  });
-  afterEach(async () => {
-    for (const store of stores) await store.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
-
-  const file = (name = 'state.json') => join(directory, name);
-  const open = async (options: { fs?: FileSystem; lockFile?: string } = {}) => {
-    const store = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => RUN_ID, ...options });
-    stores.push(store);
-    return store;
-  };
-  const refusal = (attempt: Promise<unknown>) =>
-    attempt.then(
-      () => expect.fail('nothing was refused'),
-      (error: unknown) => error as AppError,
-    );
+  const { file, open } = useStores();
   const journal = () => file('state.json.journal');
   const promised = async (): Promise<number | undefined> => {
-    const store = await openStore({ file: file(), lockFile: file('reader'), newRunId: () => RUN_ID });
+    const store = await open({ lockFile: file('reader') });
     await store.close();
     return store.records.get('telemetry')?.promised;
   };

@@ -1,50 +1,41 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { AppError } from '../../../src/platform/errors.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { acquireLock } from '../../../src/store/lock.js';
 import { identify, isAlive } from '../../../src/platform/processes/process-identity.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
+import { refusal } from './store-bed.js';
 
 describe('acquireLock', () => {
-  let directory = '';
+  const at = useTempDirectory();
   let other: ChildProcess;
   let otherPid = 0;
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-lock-'));
     other = spawn('sleep', ['60']);
     await once(other, 'spawn');
     otherPid = other.pid ?? 0;
   });
-  afterEach(() => {
-    other.kill('SIGKILL');
-    rmSync(directory, { recursive: true });
-  });
+  afterEach(() => void other.kill('SIGKILL'));
 
-  const file = () => join(directory, 'lock');
+  const file = () => at('lock');
   const acquire = () => acquireLock(nodeFileSystem, file());
-  const refusal = async (): Promise<AppError> => {
-    const outcome: unknown = await acquire().catch((error: unknown) => error);
-    return outcome instanceof AppError ? outcome : expect.fail('the lock was taken');
-  };
 
   it('names its process, and is removed after its release', async () => {
     const lock = await acquire();
     expect(JSON.parse(readFileSync(file(), 'utf8'))).to.deep.equal(await identify(process.pid));
-    expect(readdirSync(directory)).to.deep.equal(['lock']);
+    expect(readdirSync(at())).to.deep.equal(['lock']);
     await lock?.release();
-    expect(readdirSync(directory)).to.deep.equal([]);
+    expect(readdirSync(at())).to.deep.equal([]);
   });
 
   it('is refused while a running process holds it, and the error names that process', async () => {
     writeFileSync(file(), `${JSON.stringify(await identify(otherPid))}\n`);
-    const error = await refusal();
+    const error = await refusal(acquire());
     expect(error).to.include({ code: 'E_STATE_LOCKED' });
     expect(error.message).to.contain(`process ${otherPid}`);
-    expect(readdirSync(directory)).to.deep.equal(['lock']);
+    expect(readdirSync(at())).to.deep.equal(['lock']);
   });
 
   it('is taken over from a process that has exited', async () => {
@@ -54,7 +45,7 @@ describe('acquireLock', () => {
     await ended;
     const lock = await acquire();
     expect(readFileSync(file(), 'utf8')).to.contain(`"pid":${process.pid},`);
-    expect(readdirSync(directory)).to.deep.equal(['lock']);
+    expect(readdirSync(at())).to.deep.equal(['lock']);
     await lock?.release();
   });
 
@@ -68,22 +59,22 @@ describe('acquireLock', () => {
       writeFileSync(file(), content);
       await (await acquire())?.release();
     }
-    expect(readdirSync(directory)).to.deep.equal([]);
+    expect(readdirSync(at())).to.deep.equal([]);
   });
 
   it('is granted to only one of several processes that take over a stale lock concurrently', async () => {
     writeFileSync(file(), '{"pid":999999999,"started":"x"}\n');
     const outcomes = await Promise.allSettled([acquire(), acquire(), acquire()]);
     expect(outcomes.filter(({ status }) => status === 'fulfilled')).to.have.length(1);
-    expect((await refusal()).code).to.equal('E_STATE_LOCKED');
-    expect(readdirSync(directory)).to.deep.equal(['lock']);
+    expect((await refusal(acquire())).code).to.equal('E_STATE_LOCKED');
+    expect(readdirSync(at())).to.deep.equal(['lock']);
   });
 
   it('is taken over although another process died during its own takeover', async () => {
     writeFileSync(file(), '{"pid":999999999,"started":"x"}\n');
     writeFileSync(file() + '.takeover', '{"pid":999999998,"started":"x"}\n');
     await (await acquire())?.release();
-    expect(readdirSync(directory)).to.deep.equal([]);
+    expect(readdirSync(at())).to.deep.equal([]);
   });
 
   it('is not removed if another process has taken it since then', async () => {

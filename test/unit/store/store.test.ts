@@ -1,57 +1,21 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AppError } from '../../../src/platform/errors.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
 import { formatState } from '../../../src/store/state-format.js';
 import { stateIn } from '../../../src/store/state-reader.js';
-import { openStore, type Store } from '../../../src/store/store.js';
 import { RUN_ID, clusterAt, record, recordsOf } from './records.js';
+import { refusal, useStores } from './store-bed.js';
 
 describe('openStore', () => {
-  let directory = '';
-  let stores: Store[] = [];
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-store-'));
-    stores = [];
-  });
-  afterEach(async () => {
-    for (const store of stores) await store.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
-
-  const file = (name = 'state.json') => join(directory, name);
-  const open = async (options: { fs?: FileSystem; file?: string; lockFile?: string } = {}) => {
-    const store = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => RUN_ID, ...options });
-    stores.push(store);
-    return store;
-  };
-  const refusal = async (attempt: Promise<unknown>): Promise<AppError> => {
-    try {
-      await attempt;
-    } catch (error) {
-      if (error instanceof AppError) return error;
-      throw error;
-    }
-    throw new Error('nothing was refused');
-  };
+  const { at, file, open } = useStores();
 
   it('is new without a file, and creates none', async () => {
     const store = await open();
     expect(store).to.include({ isNew: true, runId: RUN_ID });
     expect(store.records.size).to.equal(0);
-    expect(readdirSync(directory)).to.deep.equal(['lock']);
+    expect(readdirSync(at())).to.deep.equal(['lock']);
   });
 
   it('returns the saved records, under the same identity', async () => {
@@ -65,8 +29,7 @@ describe('openStore', () => {
     );
     await first.close();
     expect(existsSync(file('lock'))).to.equal(false);
-    const second = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => 'b'.repeat(40) });
-    stores.push(second);
+    const second = await open({ newRunId: () => 'b'.repeat(40) });
     expect(second).to.include({ isNew: false, runId: RUN_ID });
     expect([...second.records.keys()]).to.deep.equal(['telemetry', '__proto__', 'empty']);
     expect(second.records.get('telemetry')).to.deep.equal(record(7));
@@ -88,11 +51,11 @@ describe('openStore', () => {
   it('makes the file unreadable to other users', async () => {
     await (await open()).write(recordsOf(1));
     expect(statSync(file()).mode & 0o777).to.equal(0o600);
-    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
+    expect(readdirSync(at()).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
 
   it('creates a missing directory on the first write, accessible only to its own user', async () => {
-    const path = join(directory, 'a', 'b');
+    const path = at('a', 'b');
     const store = await open({ file: join(path, 'state.json'), lockFile: join(path, 'lock') });
     expect(existsSync(path)).to.equal(false);
     await store.write(recordsOf(1));
@@ -101,7 +64,7 @@ describe('openStore', () => {
   });
 
   it('does not write if another process has created a state in the meantime', async () => {
-    const path = join(directory, 'late');
+    const path = at('late');
     const options = { file: join(path, 'state.json'), lockFile: join(path, 'lock') };
     const [slow, fast] = [await open(options), await open(options)];
     await fast.write(recordsOf(5));
@@ -161,7 +124,7 @@ describe('openStore', () => {
           /^Nothing was changed\. (Move it away while the other monitors are running|Install the \w+ version again)/,
         );
         expect(readFileSync(file(), 'utf8')).to.equal(content);
-        expect(readdirSync(directory)).to.deep.equal(['state.json']);
+        expect(readdirSync(at())).to.deep.equal(['state.json']);
       });
     }
 
@@ -184,11 +147,11 @@ describe('openStore', () => {
     await before.write(recordsOf(1));
     await before.close();
     writeFileSync(file('state.json.tmp'), formatState({ runId: RUN_ID, sequence: 0, records: recordsOf(2) }));
-    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'state.json', 'state.json.tmp']);
+    expect(readdirSync(at()).sort()).to.deep.equal(['feature-level', 'state.json', 'state.json.tmp']);
     const after = await open();
     expect(after.records.get('telemetry')?.promised).to.equal(1);
     await after.write(recordsOf(3));
-    expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
+    expect(readdirSync(at()).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
   });
 
   it('gives a hint when a write fails, removes the temporary file, and writes again when possible', async () => {
@@ -215,7 +178,7 @@ describe('openStore', () => {
       const error = await refusal(store.write(recordsOf(2)));
       expect(error).to.include({ code: 'E_STATE_WRITE' });
       expect(error.hint).to.match(hint);
-      expect(readdirSync(directory).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
+      expect(readdirSync(at()).sort()).to.deep.equal(['feature-level', 'lock', 'state.json']);
       expect(readFileSync(file(), 'utf8')).to.equal(formatState({ runId: RUN_ID, sequence: 1, records: recordsOf(1) }));
     }
     fault = null;
@@ -226,10 +189,10 @@ describe('openStore', () => {
   // Root may write everywhere. For root, full-disk.test.ts tests a read-only disk.
   if (process.getuid?.() !== 0) {
     it('refuses a directory without write permission, including on the first write', async () => {
-      chmodSync(directory, 0o500);
+      chmodSync(at(), 0o500);
       const store = await open();
       expect((await refusal(store.write(recordsOf(1)))).code).to.equal('E_STATE_WRITE');
-      chmodSync(directory, 0o700);
+      chmodSync(at(), 0o700);
       await store.write(recordsOf(1));
     });
   }
