@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import { peerReach } from '../../../src/api/check.js';
 import { createDiagnosis } from '../../../src/api/diagnosis.js';
-import { loadConfig } from '../../../src/config/load.js';
 import type { LinkState } from '../../../src/net/peers/peer.js';
 import type { HostView } from '../../../src/host/preflight/host-view.js';
 import type { Survey } from '../../../src/host/preflight/survey.js';
@@ -10,12 +9,11 @@ import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, sampleServer, sampleView, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { fakeHost } from '../host/preflight/fake-host.js';
+import { loadText } from '../config/load-text.js';
 
-const CONFIG = loadConfig(
+const CONFIG = loadText(
   `monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], secret_file: secret }
 groups: [{ name: telemetry, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7] }]`,
-  'quorate.yaml',
-  { hostName: 'ts01', readReferencedFile: () => ({ text: 'sixteen characters and more', isWorldAccessible: false }) },
 );
 const REFUSED: LinkState = {
   isCaller: true,

@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { sharedSettings } from '../../../src/api/settings.js';
-import { loadConfig } from '../../../src/config/load.js';
+import { loadText } from '../config/load-text.js';
 
 function settingsOf(keys: string) {
   const text = `
 monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], secret_file: secret }
 groups: [{ name: main, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7], ${keys} }]`;
-  const readReferencedFile = () => ({ text: 'a secret that is long enough', isWorldAccessible: false });
-  return loadConfig(text, 'quorate.yaml', { hostName: 'ts01', readReferencedFile }).groups.map(sharedSettings)[0] ?? {};
+  return loadText(text).groups.map(sharedSettings)[0] ?? {};
 }
 
 const postgres = (keys: string, dir = '/pg') =>

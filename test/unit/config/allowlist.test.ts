@@ -1,8 +1,7 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../src/config/load.js';
 import { allowlistOf } from '../../../src/config/allowlist.js';
+import { loadText } from './load-text.js';
 
-const AROUND = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 const GROUPS = `
   - name: a
     engine: redis
@@ -23,7 +22,7 @@ describe('the servers and addresses that privileged helpers may act on', () => {
   const entry = { netmask: '', mac: '', internal: false, cidr: null, scopeid: 0 };
   const interfaces = { eth1: [{ ...entry, family: 'IPv6' as const, address: 'fd00::5' }] };
   const allowedOn = (own: string) =>
-    allowlistOf(loadConfig(`monitor: { address: ${own} }\ngroups:${GROUPS}`, 'quorate.yaml', AROUND), interfaces);
+    allowlistOf(loadText(`monitor: { address: ${own} }\ngroups:${GROUPS}`), interfaces);
 
   it('are those of the configuration on this host', () => {
     expect(allowedOn('10.0.0.5')).to.equal(`server 10.0.0.5:6379
@@ -35,8 +34,6 @@ server 10.0.0.5:6381
   });
 
   it('are none on the host of an arbiter', () => {
-    expect(allowlistOf(loadConfig(`monitor: { address: 10.0.0.9 }\ngroups:${GROUPS}`, 'q.yaml', AROUND), {})).to.equal(
-      '',
-    );
+    expect(allowlistOf(loadText(`monitor: { address: 10.0.0.9 }\ngroups:${GROUPS}`), {})).to.equal('');
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { loadConfig } from '../../../src/config/load.js';
-import { AppError } from '../../../src/platform/errors.js';
+import { problemsIn } from './load-text.js';
 
 const MINIMAL = `monitor:
   address: 10.0.0.5
@@ -19,15 +19,7 @@ const context = {
 };
 const load = (text: string) => loadConfig(text, 'q.yaml', context);
 
-function problemsOf(text: string): string[] {
-  try {
-    load(text);
-  } catch (error) {
-    expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
-    return (error as AppError).message.split('\n');
-  }
-  return [];
-}
+const problemsOf = (text: string): string[] => problemsIn(() => load(text)).split('\n');
 
 describe('loadConfig', () => {
   it('fills in every default', () => {

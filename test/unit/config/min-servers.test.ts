@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../src/config/load.js';
 import { minServers } from '../../../src/config/min-servers.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
-
-const readReferencedFile = () => ({ text: 'a secret that is long enough', isWorldAccessible: false });
+import { loadText } from './load-text.js';
 
 describe('a group of two PostgreSQL servers', () => {
   for (const [keys, needed] of [
@@ -20,7 +18,7 @@ groups:
     servers: [10.0.0.5, 10.0.0.6]
     auth: { user: quorate, password_file: secret }
     postgres: { data_dir: /pg/data, bin_dir: /pg/bin, ${keys} }`;
-      const { groups } = loadConfig(text, 'quorate.yaml', { hostName: 'ts01', readReferencedFile });
+      const { groups } = loadText(text);
       const snapshot = sampleSnapshot({ servers: sampleSnapshot().servers.slice(0, 2) });
       expect(groups.map((group) => minServers(group, snapshot))).to.deep.equal([needed]);
     });

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../src/config/load.js';
-import { AppError } from '../../../src/platform/errors.js';
+import { loadText, problemsIn } from './load-text.js';
 
 /** The problems in the configuration of a monitor with this line. */
 function problemsWith(line: string): string {
@@ -10,14 +9,7 @@ function problemsWith(line: string): string {
 groups:
   - { name: telemetry, engine: redis, servers: [10.0.0.5, 10.0.0.6] }
 `;
-  const readReferencedFile = () => ({ text: 'sixteen characters', isWorldAccessible: false });
-  try {
-    loadConfig(text, 'q.yaml', { hostName: 'ts01', readReferencedFile });
-  } catch (error) {
-    expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
-    return (error as AppError).message;
-  }
-  return '';
+  return problemsIn(() => loadText(text));
 }
 
 describe('a configuration without a secret', () => {

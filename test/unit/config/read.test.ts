@@ -1,9 +1,8 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { readConfig } from '../../../src/config/read.js';
 import { AppError } from '../../../src/platform/errors.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const BASE = `monitor:
   address: 10.0.0.5
@@ -14,21 +13,19 @@ groups:
 `;
 
 describe('readConfig', () => {
-  let directory = '';
+  const at = useTempDirectory();
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
     put('quorate.yaml', BASE, 0o600);
     put('secret', '  0123456789abcdef\n', 0o600);
     put('pw', 'pass word\n', 0o600);
     put('ca.pem', '-----BEGIN CERTIFICATE-----\n', 0o644);
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   const put = (name: string, text: string, mode: number) => {
-    writeFileSync(join(directory, name), text);
-    chmodSync(join(directory, name), mode);
+    writeFileSync(at(name), text);
+    chmodSync(at(name), mode);
   };
-  const read = (name = 'quorate.yaml') => readConfig(join(directory, name), { hostName: 'ts01' });
+  const read = (name = 'quorate.yaml') => readConfig(at(name), { hostName: 'ts01' });
   const errorOf = (run: () => unknown): AppError => {
     try {
       run();
@@ -45,7 +42,7 @@ describe('readConfig', () => {
     expect(auth?.password).to.equal('second');
     put('pw', '\n', 0o600);
     expect(auth?.password).to.equal('second');
-    rmSync(join(directory, 'pw'));
+    rmSync(at('pw'));
     expect(auth?.password).to.equal('second');
     put('pw', 'third', 0o600);
     expect(auth?.password).to.equal('third');
@@ -58,7 +55,7 @@ describe('readConfig', () => {
       user: null,
       password: 'pass word',
       passwords: ['pass word'],
-      file: join(directory, 'pw'),
+      file: at('pw'),
     });
     expect(config.groups[0]?.tls).to.deep.equal({
       ca: '-----BEGIN CERTIFICATE-----\n',
@@ -70,12 +67,12 @@ describe('readConfig', () => {
   });
 
   it('accepts a world-readable configuration if it only refers to a password file', () => {
-    chmodSync(join(directory, 'quorate.yaml'), 0o644);
+    chmodSync(at('quorate.yaml'), 0o644);
     expect(read().warnings).to.deep.equal([]);
   });
 
   it('warns of secrets that other users can read', () => {
-    chmodSync(join(directory, 'secret'), 0o644);
+    chmodSync(at('secret'), 0o644);
     put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
     const [first, second] = read().warnings;
     expect(first).to.match(/^monitor\.secret_file: secret is world-readable; run: /);
@@ -86,7 +83,7 @@ describe('readConfig', () => {
     put('secret', 'short\n', 0o600);
     put('pw', '\n', 0o600);
     put('ca.pem', 'x', 0o644);
-    expect(errorOf(read).message.replaceAll(`${directory}/`, '').split('\n')).to.deep.equal([
+    expect(errorOf(read).message.replaceAll(`${at()}/`, '').split('\n')).to.deep.equal([
       'quorate.yaml:4:16  monitor.secret_file: names a file that contains a secret shorter than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
       'quorate.yaml:6:83  groups[0].auth.password_file: names an empty file (found "pw"); the file must contain only the password',
       'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); the file must contain a -----BEGIN block',
@@ -94,7 +91,7 @@ describe('readConfig', () => {
   });
 
   it('refuses a configuration file that is missing or a directory', () => {
-    mkdirSync(join(directory, 'sub'));
+    mkdirSync(at('sub'));
     expect(errorOf(() => read('none')))
       .to.include({ code: 'E_CONFIG_FILE' })
       .with.property('message')

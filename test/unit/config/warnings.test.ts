@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
-import { loadConfig } from '../../../src/config/load.js';
 import { warningsAbout } from '../../../src/config/warnings.js';
+import { loadText } from './load-text.js';
 
 const TEXT = `monitor:
   address: 10.0.0.5
@@ -11,27 +11,22 @@ groups:
     servers: [10.0.0.5, 10.0.0.9]
 `;
 
-function noFile(path: string): never {
-  throw new Error(`ENOENT ${path}`);
-}
-
 describe('configuration warnings', () => {
-  const load = (text: string) => loadConfig(text, 'q.yaml', { hostName: 'ts01', readReferencedFile: noFile });
   const warningsFor = (actsFrom: 'anywhere' | 'own-host', servers = ['10.0.0.5:6379', '10.0.0.9:6379']) => {
-    const config = load(TEXT);
+    const config = loadText(TEXT);
     const groups = config.groups.map((group) => ({ ...group, actsFrom, servers: servers.map(serverId) }));
     return warningsAbout({ ...config, groups }).filter((each) => each.includes('cannot become master'));
   };
 
   it('recommend three monitors to a cluster of two', () => {
     const text = TEXT.replace('5\n', '5\n  without_secret: anybody-may-command\n  peers: [10.0.0.9]\n');
-    expect(load(text).warnings.join()).to.match(/2 monitors vote: .*use at least three/);
+    expect(loadText(text).warnings.join()).to.match(/2 monitors vote: .*use at least three/);
   });
 
   it('name an even number of voters, peers without a secret, and a group with one server', () => {
     const peers = 'without_secret: anybody-may-command\n  peers: [10.0.0.6, 10.0.0.7, 10.0.0.8]';
     const text = TEXT.replace('5\n', `5\n  ${peers}\n`).replace(', 10.0.0.9', '');
-    expect(load(text).warnings).to.deep.equal([
+    expect(loadText(text).warnings).to.deep.equal([
       '4 monitors vote: this tolerates no more failures than 3; add an arbiter, or remove a monitor',
       'monitor.without_secret: anyone who can reach resp_port can replace all data on the servers',
       'group telemetry has one server: there is nothing to fail over to',

@@ -1,11 +1,6 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../src/config/load.js';
 import { ENGINES } from '../../../src/engines/registry.js';
-
-const SURROUNDINGS = {
-  hostName: 'ts01',
-  readReferencedFile: () => ({ text: '', isWorldAccessible: false }),
-};
+import { loadText } from '../config/load-text.js';
 
 /** The required keys for a group of each engine. */
 const NEEDED: Readonly<Record<string, string>> = {
@@ -17,7 +12,7 @@ const NEEDED: Readonly<Record<string, string>> = {
 
 function load(engine: string, more = '') {
   const group = `  - name: telemetry\n    engine: ${engine}\n    servers: [10.0.0.5, 10.0.0.6]\n${more}`;
-  return loadConfig(`monitor:\n  address: 10.0.0.5\ngroups:\n${group}`, 'q.yaml', SURROUNDINGS).groups[0];
+  return loadText(`monitor:\n  address: 10.0.0.5\ngroups:\n${group}`).groups[0];
 }
 
 describe('the engines', () => {

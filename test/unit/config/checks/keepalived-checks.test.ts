@@ -1,8 +1,5 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../../src/config/load.js';
-import { AppError } from '../../../../src/platform/errors.js';
-
-const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
+import { loadText, problemsIn } from '../load-text.js';
 
 interface Given {
   readonly name?: string;
@@ -28,17 +25,9 @@ groups:
 ${own}${given.more ?? ''}`;
 }
 
-const load = (given: Given = {}) => loadConfig(textOf(given), 'quorate.yaml', around);
+const load = (given: Given = {}) => loadText(textOf(given));
 
-function problemOf(given: Given): string {
-  try {
-    load(given);
-  } catch (error) {
-    expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
-    return (error as AppError).message;
-  }
-  return '';
-}
+const problemOf = (given: Given) => problemsIn(() => load(given));
 
 describe('keepalived in the configuration', () => {
   it('needs a router ID, and has a default for every other key', () => {
@@ -165,7 +154,7 @@ describe('keepalived in the configuration', () => {
 
   it('causes a warning when keepalived does not move the addresses, and then its file is not checked', () => {
     const text = textOf({}).replace('address_mode: keepalived', 'address_mode: quorate');
-    const { keepalived, warnings } = loadConfig(text, 'quorate.yaml', around);
+    const { keepalived, warnings } = loadText(text);
     expect(keepalived).to.equal(null);
     expect(warnings.join()).to.include('group telemetry: keepalived does nothing without');
     expect(load().warnings.join()).not.to.include('keepalived');

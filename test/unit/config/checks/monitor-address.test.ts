@@ -1,20 +1,13 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../../src/config/load.js';
+import { loadText } from '../load-text.js';
 
 const SERVERS = 'servers: [10.0.0.5, 10.0.0.6, 10.0.0.7]';
 const HOSTS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 
 describe('one configuration for all hosts', () => {
   function loadOn(own: readonly string[], monitor = `{ secret_file: s, peers: [${HOSTS.join(', ')}] }`) {
-    return loadConfig(
-      `monitor: ${monitor}\ngroups:\n  - { name: g, engine: redis, ${SERVERS}, quorum: 3 }\n`,
-      'q.yaml',
-      {
-        hostName: 'ts01',
-        isOwnAddress: (host) => own.includes(host),
-        readReferencedFile: () => ({ text: '0123456789abcdef', isWorldAccessible: false }),
-      },
-    );
+    const text = `monitor: ${monitor}\ngroups:\n  - { name: g, engine: redis, ${SERVERS}, quorum: 3 }\n`;
+    return loadText(text, { isOwnAddress: (host) => own.includes(host) });
   }
 
   for (const own of HOSTS) {

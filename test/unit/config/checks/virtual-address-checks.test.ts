@@ -1,23 +1,12 @@
 import { expect } from 'chai';
-import { AppError } from '../../../../src/platform/errors.js';
-import { loadConfig } from '../../../../src/config/load.js';
-
-const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
+import { loadText, problemsIn } from '../load-text.js';
 
 function load(lines: string, more = '') {
   const group = `  - name: telemetry\n    engine: redis\n    servers: [10.0.0.5, 10.0.0.6]\n${lines}`;
-  return loadConfig(`monitor: { address: 10.0.0.5 }\ngroups:\n${group}${more}`, 'quorate.yaml', around);
+  return loadText(`monitor: { address: 10.0.0.5 }\ngroups:\n${group}${more}`);
 }
 
-function problemOf(lines: string, more = ''): string {
-  try {
-    load(lines, more);
-  } catch (error) {
-    expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
-    return (error as AppError).message;
-  }
-  return '';
-}
+const problemOf = (lines: string, more = '') => problemsIn(() => load(lines, more));
 
 const oneOf = (address: string, iface = 'eth0') =>
   `    virtual_addresses: [{ address: "${address}", interface: "${iface}" }]\n`;

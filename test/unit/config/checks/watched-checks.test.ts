@@ -1,10 +1,9 @@
 import { expect } from 'chai';
 import { allowlistOf } from '../../../../src/config/allowlist.js';
-import { loadConfig } from '../../../../src/config/load.js';
+import { loadText } from '../load-text.js';
 
-const AROUND = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 const load = (lines: string) =>
-  loadConfig(
+  loadText(
     `monitor: { address: 10.0.0.5 }
 groups:
   - name: cache
@@ -12,8 +11,6 @@ groups:
     watch_only: true
     servers: [10.0.0.5, 10.0.0.6]
 ${lines}`,
-    'q.yaml',
-    AROUND,
   );
 
 describe('the configuration of a watched group', () => {

@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { epoch, monitorId, serverId, type DurableRecord } from '../../../../sentinel/index.js';
 import { readDrift } from '../../../../src/config/cluster/drift.js';
 import { readConfig } from '../../../../src/config/read.js';
 import { formatState } from '../../../../src/store/state-format.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
+import { groupStateOf, M, recordOf, S } from '../../../kit/worlds/lab.js';
 
 const FILE = `monitor:
   address: 10.0.0.5
@@ -23,18 +22,14 @@ groups:
 `;
 
 describe('a configuration compared with the group state', () => {
-  let directory: string;
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-drift-'));
-  });
-  afterEach(() => rmSync(directory, { recursive: true }));
+  const at = useTempDirectory();
 
   it('causes no warning if it names the same members', () => {
     expect(drift([5, 6, 7], [5, 7])).to.deep.equal([]);
   });
 
   it('causes a warning for each line that differs, with the correction', () => {
-    const file = join(directory, 'quorate.yaml');
+    const file = at('quorate.yaml');
     expect(drift([5, 6, 8], [5, 6])).to.deep.equal([
       `${file}:5:5  monitor.peers: is missing 10.0.0.8:26379, which votes in group telemetry (found a list); add the missing ones here, or remove them with ts remove host`,
       `${file}:5:5  monitor.peers: 10.0.0.7:26379 is not a voter in any group (found a list); remove it here, or add it with ts add host`,
@@ -57,45 +52,22 @@ describe('a configuration compared with the group state', () => {
 
   it('causes no warning without a state file, or with one that cannot be read', () => {
     const config = readFile();
-    expect(readDrift(config, join(directory, 'quorate.yaml'))).to.deep.equal([]);
+    expect(readDrift(config, at('quorate.yaml'))).to.deep.equal([]);
     writeFileSync(config.stateFile, '{');
-    expect(readDrift(config, join(directory, 'quorate.yaml'))).to.deep.equal([]);
+    expect(readDrift(config, at('quorate.yaml'))).to.deep.equal([]);
   });
 
   function readFile(text = FILE) {
-    const file = join(directory, 'quorate.yaml');
-    writeFileSync(file, text.replace('data_dir: .', `data_dir: ${directory}`));
+    const file = at('quorate.yaml');
+    writeFileSync(file, text.replace('data_dir: .', `data_dir: ${at()}`));
     return readConfig(file, { hostName: 'ts01' });
   }
 
   function drift(voters: readonly number[], order: readonly number[], text = FILE): readonly string[] {
     const config = readFile(text);
-    const records = new Map([['telemetry', recordOf(voters, order)]]);
+    const groupState = groupStateOf({ master: S(order[0]!), order: order.map(S), voters: voters.map(M) });
+    const records = new Map([['telemetry', recordOf({ groupState })]]);
     writeFileSync(config.stateFile, formatState({ runId: 'a'.repeat(40), sequence: 0, records }));
-    return readDrift(config, join(directory, 'quorate.yaml'));
+    return readDrift(config, at('quorate.yaml'));
   }
 });
-
-function recordOf(voters: readonly number[], order: readonly number[]): DurableRecord {
-  const servers = order.map((n) => serverId(`10.0.0.${n}:6379`));
-  const [master = serverId('10.0.0.5:6379')] = servers;
-  const groupState = {
-    epoch: epoch(1),
-    version: 3,
-    phase: 'stable',
-    master,
-    target: null,
-    order: servers,
-    voters: voters.map((n) => monitorId(`10.0.0.${n}:26379`)),
-    former: [],
-    next: null,
-    pause: null,
-    sinceUnixMs: 0,
-  } as const;
-  const rest = {
-    votedFor: null,
-    highWaterMark: null,
-    longestLeaseMs: 0,
-  };
-  return { promised: epoch(1), groupState, ...rest };
-}

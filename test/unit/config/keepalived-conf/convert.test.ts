@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { convertKeepalivedConf } from '../../../../src/config/keepalived-conf/convert.js';
-import { loadConfig } from '../../../../src/config/load.js';
 import { ts } from '../../cli/ts-bed.js';
+import { loadText } from '../load-text.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 const PAIR = `vrrp_script alive {
   script "killall -0 haproxy"
@@ -38,14 +37,11 @@ const SECOND = PAIR.slice(PAIR.indexOf('vrrp_instance')).replace('proxy', 'secon
 const convert = (text: string) => convertKeepalivedConf({ file: 'k.conf', text }, 'lb1');
 const groupsOf = (text: string) => parse(convert(text)).groups;
 const withScript = (script: string) => groupsOf(PAIR.replace('killall -0 haproxy', script))[0];
-const load = (text: string) =>
-  loadConfig(text, 'q.yaml', {
-    hostName: 'lb1',
-    isOwnAddress: (host) => host === '10.0.0.5',
-    readReferencedFile: () => ({ text: 'sixteen characters and more', isWorldAccessible: false }),
-  });
+const load = (text: string) => loadText(text, { hostName: 'lb1', isOwnAddress: (host) => host === '10.0.0.5' });
 
 describe('the conversion of a keepalived.conf', () => {
+  const at = useTempDirectory();
+
   it('turns a pair of HAProxy into a file that is valid once it has a port and a third voter', () => {
     const text = convert(PAIR);
     expect(text).to.include('Replace <arbiter> with a third host').and.not.include('swordfis');
@@ -132,11 +128,9 @@ describe('the conversion of a keepalived.conf', () => {
   });
 
   it('is done by ts print config, which follows includes', async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'quorate-keepalived-'));
-    writeFileSync(join(dir, 'keepalived.conf'), 'include *.vrrp\ninclude missing/*\n');
-    writeFileSync(join(dir, 'proxy.vrrp'), PAIR);
-    const result = await ts(['print', 'config', join(dir, 'keepalived.conf')]);
-    rmSync(dir, { recursive: true });
+    writeFileSync(at('keepalived.conf'), 'include *.vrrp\ninclude missing/*\n');
+    writeFileSync(at('proxy.vrrp'), PAIR);
+    const result = await ts(['print', 'config', at('keepalived.conf')]);
     expect(result.stdout).to.match(/engine: service[^]*keepalived\.conf:2: no file matches[^]*proxy\.vrrp:4: weight/);
   });
 });

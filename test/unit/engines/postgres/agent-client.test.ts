@@ -1,39 +1,35 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { AgentLink } from '../../../../src/engines/postgres/agent-link/client.js';
 import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 const COMMAND = { kind: 'status', group: null } as const;
 const DONE = '{"kind":"done"}\n';
 
 describe('a persistent connection to the agent', () => {
-  let dir: string;
+  const at = useTempDirectory();
   let server: Server;
   let link: AgentLink;
   let sockets: Socket[];
   let onCommand: (socket: Socket) => void;
 
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-agent-'));
     sockets = [];
     onCommand = (socket) => socket.write(DONE);
     server = createServer((socket) => {
       sockets.push(socket.on('error', () => undefined));
       onEachLine(socket, () => onCommand(socket));
     });
-    await once(server.listen(join(dir, 'socket')), 'listening');
-    link = new AgentLink({ socket: join(dir, 'socket'), timers });
+    await once(server.listen(at('socket')), 'listening');
+    link = new AgentLink({ socket: at('socket'), timers });
   });
 
   afterEach(() => {
     link.close();
     server.close();
-    rmSync(dir, { recursive: true });
   });
 
   it('serves commands sequentially', async () => {

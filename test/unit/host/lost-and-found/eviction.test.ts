@@ -1,26 +1,17 @@
 import { expect } from 'chai';
 import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
 import { planEviction, type SpaceRequest } from '../../../../src/host/lost-and-found/lost-store.js';
+import { manifestOf } from './sample-manifest.js';
 
 const GB = 1_000_000_000;
 
 /** An entry saved on the given day, with this many bytes known to be lost. */
 function saved(day: number, gigabytes: number, lost: number | null): Manifest {
-  return {
-    format: 1,
-    id: `day-${day}`,
-    group: 'telemetry',
-    server: '10.0.0.5:6379',
-    saved_by: '10.0.0.5:26379',
+  return manifestOf(`day-${day}`, {
     taken_at: `2027-01-0${day}T00:00:00.000Z`,
-    expires_at: '2027-02-01T00:00:00.000Z',
-    position: null,
-    master: { server: '10.0.0.6:6379', position: null },
-    fork: null,
     lost: { bytes: lost, writes: null, seconds: null },
     files: [{ name: 'dump.rdb', bytes: gigabytes * GB, sha256: '' }],
-    remarks: [],
-  };
+  });
 }
 
 describe('space for a lost-and-found entry', () => {

@@ -1,6 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
 import type { CopyRequest, CopyResult } from '../../../../src/engines/contract/diverged-writes.js';
@@ -8,6 +6,7 @@ import { createLostStore } from '../../../../src/host/lost-and-found/lost-store.
 import { LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../../../src/platform/timers.js';
 import { M, S, at, reportOf } from '../../../kit/worlds/lab.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
 const FENCED: FenceResult = { isDone: true, position: null, warning: null };
@@ -20,7 +19,7 @@ const COPIED: CopyResult = {
 };
 
 describe('saving the diverged writes of a server', () => {
-  let directory: string;
+  const path = useTempDirectory();
   let now: number;
   let freeBytes: number;
   let lostAndFound: LostAndFound;
@@ -37,18 +36,16 @@ describe('saving the diverged writes of a server', () => {
   };
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-lost-and-found-'));
     now = NOW;
     freeBytes = Number.MAX_SAFE_INTEGER;
     const log = { info: () => undefined, warn: () => undefined };
     const nowUnixMs = () => now;
     const space = { maxBytes: 10 ** 9, freeBytes: async () => freeBytes };
-    const store = createLostStore({ directory, nowUnixMs, nowMs: () => now, log, ...space });
+    const store = createLostStore({ directory: path(), nowUnixMs, nowMs: () => now, log, ...space });
     const options = { store, group: 'telemetry', retentionMs: 3_600_000, timers, nowUnixMs, log };
     lostAndFound = new LostAndFound({ ...options, monitor: M(5) });
     elsewhere = new LostAndFound({ ...options, monitor: M(6) });
   });
-  afterEach(() => rmSync(directory, { recursive: true }));
 
   const save = (
     copy: Copy,
@@ -110,7 +107,7 @@ describe('saving the diverged writes of a server', () => {
       throw new Error('EIO: the disk is broken');
     });
     expect(broken).to.deep.equal({ isDone: false, reason: 'EIO: the disk is broken' });
-    expect(readdirSync(join(directory, 'telemetry'))).to.deep.equal([]);
+    expect(readdirSync(path('telemetry'))).to.deep.equal([]);
   });
 
   it('copies nothing from a server that may still accept writes', async () => {

@@ -1,6 +1,5 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync, mkdirSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync, mkdirSync } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import {
@@ -8,12 +7,14 @@ import {
   NoSpaceError,
   type LostStoreOptions,
 } from '../../../../src/host/lost-and-found/lost-store.js';
-import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
+import { manifestOf } from './sample-manifest.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
 const DAY = 86_400_000;
 
 describe('the lost-and-found store', () => {
+  const at = useTempDirectory();
   let directory: string;
   let now: number;
   /** How far the clock has been adjusted. */
@@ -22,7 +23,7 @@ describe('the lost-and-found store', () => {
   let log: LostStoreOptions['log'] & { readonly lines: object[] };
 
   beforeEach(() => {
-    directory = join(mkdtempSync(join(tmpdir(), 'quorate-lost-')), 'lost-and-found');
+    directory = at('lost-and-found');
     now = NOW;
     setMs = 0;
     freeBytes = Number.MAX_SAFE_INTEGER;
@@ -30,7 +31,6 @@ describe('the lost-and-found store', () => {
     const write = (fields: object): void => void lines.push(fields);
     log = { lines, info: write, warn: write };
   });
-  afterEach(() => rmSync(join(directory, '..'), { recursive: true }));
 
   const open = (change: Partial<LostStoreOptions> = {}) =>
     createLostStore({
@@ -49,27 +49,10 @@ describe('the lost-and-found store', () => {
     const sink = await draft.open('dump.rdb');
     await sink.write(Buffer.alloc(bytes, 'x'));
     await sink.close();
-    await draft.commit({ ...manifestOf(id), server, files: draft.files() });
+    const times = { taken_at: new Date(now).toISOString(), expires_at: new Date(now + 30 * DAY).toISOString() };
+    await draft.commit(manifestOf(id, { ...times, server, files: draft.files() }));
     await draft.discard();
     return id;
-  }
-
-  function manifestOf(id: string): Manifest {
-    const times = { taken_at: new Date(now).toISOString(), expires_at: new Date(now + 30 * DAY).toISOString() };
-    return {
-      format: 1,
-      id,
-      group: 'telemetry',
-      server: '10.0.0.5:6379',
-      saved_by: '10.0.0.5:26379',
-      ...times,
-      position: null,
-      master: { server: '10.0.0.6:6379', position: null },
-      fork: null,
-      lost: { bytes: null, writes: null, seconds: null },
-      files: [],
-      remarks: [],
-    };
   }
 
   it('is empty, and creates no files, before the first entry', async () => {

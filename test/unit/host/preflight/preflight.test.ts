@@ -1,11 +1,10 @@
 import { expect } from 'chai';
-import { loadConfig } from '../../../../src/config/load.js';
 import { pathText } from '../../../../src/config/file/path.js';
 import type { HostView } from '../../../../src/host/preflight/host-view.js';
 import { findingsOf, localGroups } from '../../../../src/host/preflight/preflight.js';
 import { ALL_RIGHTS, NO_RIGHTS, QUIET, fakeHost, interfaceWith } from './fake-host.js';
+import { loadText } from '../../config/load-text.js';
 
-const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 const ONE = '{ address: 10.0.0.100/32, interface: eth0 }';
 const MAC = '02:00:00:00:00:66';
 
@@ -17,7 +16,7 @@ groups:
     servers: [${servers}]
     virtual_addresses: [${addresses}]
 ${more}`;
-  return loadConfig(text, 'quorate.yaml', around);
+  return loadText(text);
 }
 
 /** `problem` or `warning`, the path, the problem and the hint. */

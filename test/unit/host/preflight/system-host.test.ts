@@ -1,22 +1,15 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { missingIn, readCapabilities } from '../../../../src/host/preflight/host-view.js';
 import { createSystemHost } from '../../../../src/host/preflight/system-host.js';
 import { identify } from '../../../../src/platform/processes/process-identity.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 describe('this host', () => {
-  let dir: string;
-  const at = (name: string) => join(dir, name);
+  const at = useTempDirectory();
 
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-host-'));
-  });
-  afterEach(() => rmSync(dir, { recursive: true }));
-
-  const host = () => createSystemHost({ timers, searchPath: `:${at('none')}:${dir}`, findKeepalived: () => '/k' });
+  const host = () => createSystemHost({ timers, searchPath: `:${at('none')}:${at()}`, findKeepalived: () => '/k' });
 
   it('gives the reason if a program cannot be run', () => {
     writeFileSync(at('plain'), '');
@@ -39,7 +32,7 @@ describe('this host', () => {
 
   it('distinguishes a directory from a file and from a missing path', () => {
     writeFileSync(at('plain'), '');
-    expect([dir, at('plain'), at('nothing')].map((path) => host().isDirectory(path))).to.deep.equal([
+    expect([at(), at('plain'), at('nothing')].map((path) => host().isDirectory(path))).to.deep.equal([
       true,
       false,
       false,

@@ -1,21 +1,10 @@
 import { expect } from 'chai';
-import { serverId, type ServerReport } from '../../../../../sentinel/index.js';
+import { serverId } from '../../../../../sentinel/index.js';
 import { AuditPace } from '../../../../../src/engines/contract/audit-pace.js';
 import { createAuditor } from '../../../../../src/engines/redis/audit/audit.js';
+import { reportOf } from '../../../../kit/worlds/lab.js';
 
-const REPORT: ServerReport = {
-  kind: 'answered',
-  role: 'master',
-  instance: 'first',
-  position: null,
-  isFenced: false,
-  refusal: null,
-  shortage: null,
-  hasData: true,
-  priority: 100,
-  upstream: null,
-  replicas: [],
-};
+const REPORT = reportOf('master', { instance: 'first' });
 
 /** Each server reports once a second. Returns the seconds at which each was audited. */
 async function auditTimes(servers: number, seconds: number, restartSecond = seconds): Promise<number[][]> {

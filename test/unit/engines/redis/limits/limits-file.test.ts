@@ -1,36 +1,32 @@
-import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { serverId } from '../../../../../sentinel/index.js';
 import { createLimitsFile, formatLimits, parseLimits } from '../../../../../src/engines/redis/limits/limits-file.js';
 import { nodeFileSystem } from '../../../../../src/platform/files/file-system.js';
 import { listLog } from '../../../../kit/list-log.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 const SERVER = serverId('10.0.0.5:6379');
 const LIMITS = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };
 
 describe('the limits file', () => {
-  let directory: string;
+  const at = useTempDirectory();
   let lines: string[];
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'quorate-limits-'));
     lines = [];
   });
 
-  afterEach(() => rm(directory, { recursive: true }));
-
-  const open = (fs = nodeFileSystem) => createLimitsFile({ directory, fs, log: listLog(lines) });
+  const open = (fs = nodeFileSystem) => createLimitsFile({ directory: at(), fs, log: listLog(lines) });
 
   it('survives a restart, and does not exist before the first write', async () => {
     const first = await open();
     expect(first.own.of(SERVER)).to.equal(null);
-    expect(await readdir(directory)).to.deep.equal([]);
+    expect(await readdir(at())).to.deep.equal([]);
     await first.own.save(SERVER, LIMITS);
     await first.settled();
-    expect(await readdir(directory)).to.deep.equal(['limits.json']);
+    expect(await readdir(at())).to.deep.equal(['limits.json']);
     expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
     expect(lines).to.deep.equal([]);
   });
@@ -73,10 +69,7 @@ describe('the limits file', () => {
         isFull ? Promise.reject(new Error('full')) : nodeFileSystem.writeDurably(file, text),
     };
     const file = await open(filling);
-    const failure = await file.own.save(SERVER, LIMITS).then(
-      () => null,
-      (error: unknown) => error,
-    );
+    const failure = await file.own.save(SERVER, LIMITS).catch((error: unknown) => error);
     expect(failure).to.have.property('code', 'E_STATE_WRITE');
     expect(file.own.of(SERVER)).to.deep.equal(LIMITS);
     isFull = false;
@@ -95,7 +88,7 @@ describe('the limits file', () => {
   ];
   for (const text of BAD) {
     it(`is reported in the log and replaced if its content is "${text || 'nothing'}"`, async () => {
-      await writeFile(join(directory, 'limits.json'), text);
+      await writeFile(at('limits.json'), text);
       const file = await open();
       expect(file.own.of(SERVER)).to.equal(null);
       expect(lines).to.deep.equal(['warn: cannot read the saved write limits']);
@@ -107,7 +100,7 @@ describe('the limits file', () => {
   it('is human-readable', async () => {
     const file = await open();
     await file.own.save(SERVER, LIMITS);
-    const text = await readFile(join(directory, 'limits.json'), 'utf8');
+    const text = await readFile(at('limits.json'), 'utf8');
     expect(text).to.include('"min_replicas_to_write": 3').and.to.include('"min_replicas_max_lag": 7');
   });
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { createLineage } from '../../../../../src/engines/redis/session/lineage.js';
 import type { Position, ServerReport } from '../../../../../sentinel/index.js';
+import { reportOf } from '../../../../kit/worlds/lab.js';
 
 describe('the lineages of a Redis server', () => {
   const at = (lineage: string, offset: number, ...ancestors: Position['ancestors']): Position => ({
@@ -8,20 +9,8 @@ describe('the lineages of a Redis server', () => {
     offset,
     ancestors,
   });
-  const report = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport => ({
-    kind: 'answered',
-    role: 'master',
-    instance: 'run 1',
-    position,
-    isFenced: false,
-    refusal: null,
-    shortage: null,
-    hasData: true,
-    priority: 100,
-    upstream: null,
-    replicas: [],
-    ...change,
-  });
+  const report = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport =>
+    reportOf('master', { instance: 'run 1', position, ...change });
 
   it('records a new lineage of the same process as a fork of the previous one', () => {
     const lineages = createLineage();

@@ -1,20 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { keepalivedMoverOf } from '../../../../../src/host/virtual-address/keepalived/build-keepalived-mover.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
 import { listLog } from '../../../../kit/list-log.js';
 import { sampleHostFile, TELEMETRY } from '../../../../kit/monitor/sample-host-file.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 describe('keepalivedMoverOf', () => {
+  const at = useTempDirectory();
+
   it('warns instead of throwing if a group has shrunk to a size that keepalived.conf cannot express', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-mover-'));
     const { config: full } = sampleHostFile([
       {
         ...TELEMETRY,
         address_mode: 'keepalived',
-        keepalived: { virtual_router_id: 51, track_file: join(directory, 'hold') },
+        keepalived: { virtual_router_id: 51, track_file: at('hold') },
         virtual_addresses: [{ address: '10.0.0.100/32', interface: 'eth0' }],
       },
     ]);
@@ -29,11 +28,7 @@ describe('keepalivedMoverOf', () => {
       onVirtualAddress: () => undefined,
       onVirtualAddressWarning: (_group: string, text: string | null) => void warnings.push(text),
     };
-    try {
-      for (const group of groups) await keepalivedMoverOf(options, group)?.close();
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
+    for (const group of groups) await keepalivedMoverOf(options, group)?.close();
     expect(warnings.join()).to.include('cannot generate keepalived.conf: group telemetry has too few hosts');
   });
 });

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
 import { findBlocks, getField, parse } from 'keepalived-conf';
 import { keepalivedFiles } from '../../../../../src/host/virtual-address/keepalived/keepalived-files.js';
-import { loadConfig } from '../../../../../src/config/load.js';
-
-const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
+import { loadText } from '../../../config/load-text.js';
 
 function filesOf(servers: readonly string[], address: string) {
   const text = `monitor: { address: '${servers[0]}' }
@@ -15,7 +13,7 @@ groups:
     address_mode: keepalived
     keepalived: { virtual_router_id: 51 }
 `;
-  return keepalivedFiles(loadConfig(text, 'quorate.yaml', around));
+  return keepalivedFiles(loadText(text));
 }
 
 describe('the keepalived.conf of each host', () => {

@@ -1,6 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import {
   openTrackFileWatchdog,
@@ -9,6 +7,7 @@ import {
 import { createLog } from '../../../../../src/platform/log.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 const ECHO = "process.stdin.on('data', (bytes) => process.stdout.write(bytes));";
 const SILENT = 'process.stdin.resume();';
@@ -20,6 +19,7 @@ process.stdin.on('end', () => setTimeout(() => require('node:fs').writeFileSync(
 `;
 
 describe('the watchdog of a track file', () => {
+  const at = useTempDirectory();
   const opened: TrackFileWatchdog[] = [];
 
   function open(script: string, trackFile = '/run/g.hold') {
@@ -59,13 +59,11 @@ describe('the watchdog of a track file', () => {
   });
 
   it('keeps running if it still has work after the monitor exits', async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'quorate-guard-'));
-    const { watchdog, timers } = open(BUSY, join(dir, 'g.hold'));
+    const { watchdog, timers } = open(BUSY, at('g.hold'));
     const closing = watchdog.close();
     timers.advance(500);
     await closing;
-    expect(existsSync(join(dir, 'g.hold'))).to.equal(false);
-    await waitFor('the guard to do it', () => existsSync(join(dir, 'g.hold')));
-    rmSync(dir, { recursive: true });
+    expect(existsSync(at('g.hold'))).to.equal(false);
+    await waitFor('the guard to do it', () => existsSync(at('g.hold')));
   });
 });

@@ -1,40 +1,34 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createTrackFile } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
 import { nodeFileSystem } from '../../../../../src/platform/files/file-system.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 describe('a track file', () => {
-  let dir: string;
-  const at = () => join(dir, 'g.hold');
+  const at = useTempDirectory();
+  const path = () => at('g.hold');
   const track = (changes: Partial<typeof nodeFileSystem> = {}) =>
-    createTrackFile({ fs: { ...nodeFileSystem, ...changes }, file: at() });
-
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-track-'));
-  });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
+    createTrackFile({ fs: { ...nodeFileSystem, ...changes }, file: path() });
 
   it('is replaced atomically, and no temporary file is left', async () => {
     const steps: string[] = [];
     const file = track({
       writeDurably: async (name, text) => {
-        steps.push(`write ${name.slice(dir.length)}`);
+        steps.push(`write ${name.slice(at().length)}`);
         await nodeFileSystem.writeDurably(name, text);
       },
       rename: async (from, to) => {
-        steps.push(`rename ${from.slice(dir.length)} ${to.slice(dir.length)}`);
+        steps.push(`rename ${from.slice(at().length)} ${to.slice(at().length)}`);
         await nodeFileSystem.rename(from, to);
       },
     });
     expect(await file.read(), 'a missing file').to.equal(null);
     expect(await file.write(true)).to.equal(null);
-    expect([readFileSync(at(), 'utf8'), await file.read()]).to.deep.equal(['1\n', true]);
+    expect([readFileSync(path(), 'utf8'), await file.read()]).to.deep.equal(['1\n', true]);
     expect(await file.write(false)).to.equal(null);
-    expect([readFileSync(at(), 'utf8'), await file.read()]).to.deep.equal(['0\n', false]);
+    expect([readFileSync(path(), 'utf8'), await file.read()]).to.deep.equal(['0\n', false]);
     expect(steps.slice(0, 2)).to.deep.equal(['write /g.hold.new', 'rename /g.hold.new /g.hold']);
-    expect(readdirSync(dir)).to.deep.equal(['g.hold']);
+    expect(readdirSync(at())).to.deep.equal(['g.hold']);
   });
 
   for (const [text, mayHold] of [
@@ -46,15 +40,15 @@ describe('a track file', () => {
     ['1'.repeat(100), null],
   ] as const) {
     it(`with the content ${JSON.stringify(text.slice(0, 10))} is read as ${mayHold}`, async () => {
-      writeFileSync(at(), text);
+      writeFileSync(path(), text);
       expect(await track().read()).to.equal(mayHold);
     });
   }
 
   it('is not written if its directory is missing, and the directory is not created', async () => {
-    rmSync(dir, { recursive: true });
+    rmSync(at(), { recursive: true });
     expect(await track().write(false)).to.equal(
-      `the track file ${at()} cannot be written: its directory is missing; create it before keepalived starts`,
+      `the track file ${path()} cannot be written: its directory is missing; create it before keepalived starts`,
     );
     expect(await track().read()).to.equal(null);
   });
