@@ -4,7 +4,8 @@ import type { RefusalCode } from '../../../../src/texts/refusals.js';
 import { DEFAULT_POLICY } from '../../../../src/config/cluster/access.js';
 import { Access } from '../../../../src/ports/http/access.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
-import { ask, startHttpBed, type Ask, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask, type Ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const ORDER = '/api/v1/groups/telemetry/order';
 const FAILOVER = '/api/v1/groups/telemetry/failover';
@@ -44,111 +45,102 @@ const BAD_BODIES: readonly (readonly [string, Ask, number])[] = [
   ['a compressed body', { rawBody: '{}', headers: { 'Content-Encoding': 'gzip' } }, 415],
 ];
 
-describe('changes over HTTP', () => {
-  let bed: HttpBed;
-  afterEach(() => bed.server.close());
+describe('changes over HTTP on a monitor without a secret', () => {
+  const bed = useHttpBed();
 
-  describe('on a monitor without a secret', () => {
-    beforeEach(async () => {
-      bed = await startHttpBed();
+  it('set the order, and fill in omitted ports', async () => {
+    bed.supervisor.answer = { isDone: true, text: '10.0.0.6 is master now' };
+    const { status, json } = await ask(bed, ORDER, order);
+    expect([status, json]).to.deep.equal([200, { done: true, text: '10.0.0.6 is master now' }]);
+    const expected = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'].map(serverId);
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order: expected } }]);
+  });
+
+  it('start a failover, without data loss unless the request accepts a loss', async () => {
+    await ask(bed, FAILOVER, { method: 'POST', body: {} });
+    await ask(bed, FAILOVER, { method: 'POST', body: { accept_loss_bytes: 512 } });
+    expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
+      { kind: 'failover', acceptLossBytes: 0 },
+      { kind: 'failover', acceptLossBytes: 512 },
+    ]);
+  });
+
+  for (const [end, body] of [
+    ['failover', ''],
+    ['resume', '{"for":"30m"}'],
+    ['notifications/test', '{"channel":"mail"}'],
+    ['lost/x/drop', '{"force":true}'],
+    ['pause', '{"for":"30m","reason":"two\\nlines"}'],
+    ['resume?group=billing', '{}'],
+  ] as const) {
+    it(`refuse ${JSON.stringify(body)} at ${end}`, async () => {
+      const { status, json } = await ask(bed, `/api/v1/groups/telemetry/${end}`, { method: 'POST', rawBody: body });
+      expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
+      expect(json).to.have.nested.property('error.code', 'E_USAGE');
     });
+  }
 
-    it('set the order, and fill in omitted ports', async () => {
-      bed.supervisor.answer = { isDone: true, text: '10.0.0.6 is master now' };
-      const { status, json } = await ask(bed, ORDER, order);
-      expect([status, json]).to.deep.equal([200, { done: true, text: '10.0.0.6 is master now' }]);
-      const expected = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'].map(serverId);
-      expect(bed.supervisor.requests).to.deep.equal([
-        { group: 'telemetry', change: { kind: 'order', order: expected } },
-      ]);
-    });
-
-    it('start a failover, without data loss unless the request accepts a loss', async () => {
-      await ask(bed, FAILOVER, { method: 'POST', body: {} });
-      await ask(bed, FAILOVER, { method: 'POST', body: { accept_loss_bytes: 512 } });
-      expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
-        { kind: 'failover', acceptLossBytes: 0 },
-        { kind: 'failover', acceptLossBytes: 512 },
-      ]);
-    });
-
-    for (const [end, body] of [
-      ['failover', ''],
-      ['resume', '{"for":"30m"}'],
-      ['notifications/test', '{"channel":"mail"}'],
-      ['lost/x/drop', '{"force":true}'],
-      ['pause', '{"for":"30m","reason":"two\\nlines"}'],
-      ['resume?group=billing', '{}'],
-    ] as const) {
-      it(`refuse ${JSON.stringify(body)} at ${end}`, async () => {
-        const { status, json } = await ask(bed, `/api/v1/groups/telemetry/${end}`, { method: 'POST', rawBody: body });
-        expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
-        expect(json).to.have.nested.property('error.code', 'E_USAGE');
-      });
-    }
-
-    for (const loss of [-1, 0.5, '1', 1e300, null]) {
-      it(`refuse ${JSON.stringify(loss)} as the accepted loss in bytes`, async () => {
-        const { status } = await ask(bed, FAILOVER, { method: 'POST', body: { accept_loss_bytes: loss } });
-        expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
-      });
-    }
-
-    for (const [code, expected] of REFUSALS) {
-      it(`return ${expected} for ${code}`, async () => {
-        bed.supervisor.answer = { isDone: false, code, text: 'this is why' };
-        const { status, json } = await ask(bed, ORDER, order);
-        expect([status, json]).to.deep.equal([expected, { error: { code, message: 'this is why', hint: '' } }]);
-      });
-    }
-
-    for (const [name, body, expected] of BAD_BODIES) {
-      it(`return ${expected} for ${name}`, async () => {
-        const { status, json } = await ask(bed, ORDER, { method: 'PUT', ...body });
-        expect(status).to.equal(expected);
-        expect(json).to.have.nested.property('error.hint').that.is.not.empty;
-        expect(bed.supervisor.requests).to.deep.equal([]);
-      });
-    }
-
-    it('return 404 for an unknown group', async () => {
-      expect((await ask(bed, '/api/v1/groups/nope/order', order)).status).to.equal(404);
-    });
-
-    it('are refused if the request uses a foreign name for this host', async () => {
-      const { status } = await ask(bed, ORDER, { ...order, headers: { Host: 'rebound.example:8379' } });
+  for (const loss of [-1, 0.5, '1', 1e300, null]) {
+    it(`refuse ${JSON.stringify(loss)} as the accepted loss in bytes`, async () => {
+      const { status } = await ask(bed, FAILOVER, { method: 'POST', body: { accept_loss_bytes: loss } });
       expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
     });
+  }
 
-    const open = new Access({
-      secrets: () => [],
-      policy: () => DEFAULT_POLICY,
-      timers: systemTimers,
-      nowUnixMs: Date.now,
+  for (const [code, expected] of REFUSALS) {
+    it(`return ${expected} for ${code}`, async () => {
+      bed.supervisor.answer = { isDone: false, code, text: 'this is why' };
+      const { status, json } = await ask(bed, ORDER, order);
+      expect([status, json]).to.deep.equal([expected, { error: { code, message: 'this is why', hint: '' } }]);
     });
+  }
 
-    it('are refused from a remote host, with a hint', () => {
-      const request = {
-        socket: { remoteAddress: '10.0.0.9', localAddress: '10.0.0.5' },
-        headers: { host: '10.0.0.5' },
-      };
-      expect(() => open.authorize(request as never, 'admin'))
-        .to.throw()
-        .that.includes({ code: 'E_UNAUTHORIZED' })
-        .and.has.property('hint')
-        .that.includes('secret_file');
+  for (const [name, body, expected] of BAD_BODIES) {
+    it(`return ${expected} for ${name}`, async () => {
+      const { status, json } = await ask(bed, ORDER, { method: 'PUT', ...body });
+      expect(status).to.equal(expected);
+      expect(json).to.have.nested.property('error.hint').that.is.not.empty;
+      expect(bed.supervisor.requests).to.deep.equal([]);
     });
+  }
 
-    for (const [remoteAddress, localAddress] of [
-      ['127.0.0.6', '127.0.0.5'],
-      ['::1', '::1'],
-      ['::ffff:10.0.0.5', '::ffff:10.0.0.5'],
-      ['10.0.0.5', '10.0.0.5'],
-    ]) {
-      it(`treat ${remoteAddress} as local to ${localAddress}`, () => {
-        const request = { socket: { remoteAddress, localAddress }, headers: { host: '[::1]:8379' } };
-        expect(() => open.authorize(request as never, 'admin')).not.to.throw();
-      });
-    }
+  it('return 404 for an unknown group', async () => {
+    expect((await ask(bed, '/api/v1/groups/nope/order', order)).status).to.equal(404);
   });
+
+  it('are refused if the request uses a foreign name for this host', async () => {
+    const { status } = await ask(bed, ORDER, { ...order, headers: { Host: 'rebound.example:8379' } });
+    expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);
+  });
+
+  const open = new Access({
+    secrets: () => [],
+    policy: () => DEFAULT_POLICY,
+    timers: systemTimers,
+    nowUnixMs: Date.now,
+  });
+
+  it('are refused from a remote host, with a hint', () => {
+    const request = {
+      socket: { remoteAddress: '10.0.0.9', localAddress: '10.0.0.5' },
+      headers: { host: '10.0.0.5' },
+    };
+    expect(() => open.authorize(request as never, 'admin'))
+      .to.throw()
+      .that.includes({ code: 'E_UNAUTHORIZED' })
+      .and.has.property('hint')
+      .that.includes('secret_file');
+  });
+
+  for (const [remoteAddress, localAddress] of [
+    ['127.0.0.6', '127.0.0.5'],
+    ['::1', '::1'],
+    ['::ffff:10.0.0.5', '::ffff:10.0.0.5'],
+    ['10.0.0.5', '10.0.0.5'],
+  ]) {
+    it(`treat ${remoteAddress} as local to ${localAddress}`, () => {
+      const request = { socket: { remoteAddress, localAddress }, headers: { host: '[::1]:8379' } };
+      expect(() => open.authorize(request as never, 'admin')).not.to.throw();
+    });
+  }
 });

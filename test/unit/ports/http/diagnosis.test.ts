@@ -1,17 +1,14 @@
 import { expect } from 'chai';
 import { digestOf, signRequest } from '../../../../src/api/signature.js';
 import { sampleCheck } from '../../../kit/monitor/sample-diagnosis.js';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const SECRET = 'correct horse battery';
 const PATH = '/api/v1/diagnosis';
 
 describe('the diagnosis of a monitor', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed({ secret: SECRET });
-  });
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed({ secret: SECRET });
 
   it('serves the check of a group without authorization', async () => {
     const { status, json } = await ask(bed, '/api/v1/groups/telemetry/check');
@@ -22,8 +19,7 @@ describe('the diagnosis of a monitor', () => {
   it('serves the configuration and log only to authorized clients, and audits them', async () => {
     expect((await ask(bed, PATH)).status).to.equal(403);
     const { nonce } = (await ask(bed, '/api/v1/nonce')).json as { nonce: string };
-    const monitor = `${bed.host}:${bed.server.port}`;
-    const request = { method: 'GET', path: PATH, monitor, nonce, user: 'alice', digest: digestOf('') };
+    const request = { method: 'GET', path: PATH, monitor: bed.address, nonce, user: 'alice', digest: digestOf('') };
     const reply = await ask(bed, PATH, { headers: { Authorization: signRequest(request, [SECRET]) } });
     expect(reply.json).to.have.keys('monitor', 'version', 'started_at', 'configuration', 'log');
     const known = bed.reception.entries.map(({ by, user, group, outcome }) => ({ by, user, group, outcome }));

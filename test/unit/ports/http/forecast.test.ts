@@ -2,19 +2,14 @@ import { expect } from 'chai';
 import { forecast, previewOf } from '../../../../sentinel/index.js';
 import { twoFailovers } from '../../events/history/entries.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const WHY = '/api/v1/groups/telemetry/why';
 const PREVIEW = '/api/v1/groups/telemetry/preview';
 
 describe('the forecasts over HTTP', () => {
-  let bed: HttpBed;
-
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed();
 
   it('explain why the master changed, who would take over, and how long that may take', async () => {
     const { state } = Lab.healthy();

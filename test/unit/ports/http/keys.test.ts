@@ -4,18 +4,18 @@ import { digestOf, generateKey, signWithKey } from '../../../../src/api/signatur
 import { keyText, type PrivateKey } from '../../../../src/api/signed-request.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { accessKeyOf } from '../../../kit/monitor/access-key.js';
-import { ask, startHttpBed, type HttpBed, type Reply } from '../../../kit/monitor/http-bed.js';
+import { ask, type Reply } from '../../../kit/monitor/http-bed.js';
 import { NOW_UNIX_MS } from '../../../kit/monitor/sample-snapshot.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const GROUP = '/api/v1/groups/telemetry';
 const [READER, OPERATOR, ADMIN] = [generateKey('reader'), generateKey('on_call'), generateKey('boss')];
 const EXPIRED = generateKey('former');
 
 describe('a monitor with access keys that denies anonymous reads', () => {
-  let bed: HttpBed;
+  const bed = useHttpBed({ secret: 'correct horse battery' });
 
-  beforeEach(async () => {
-    bed = await startHttpBed({ secret: 'correct horse battery' });
+  beforeEach(() => {
     const keys = [
       accessKeyOf(READER, 'read'),
       accessKeyOf(OPERATOR, 'operate', NOW_UNIX_MS + 1),
@@ -24,12 +24,10 @@ describe('a monitor with access keys that denies anonymous reads', () => {
     ];
     bed.supervisor.policy = { anonymous: 'deny', keys };
   });
-  afterEach(() => bed.server.close());
 
   async function sign(key: PrivateKey, method: string, path: string, body = ''): Promise<string> {
     const { nonce } = (await ask(bed, '/api/v1/nonce')).json as { nonce: string };
-    const monitor = `${bed.host}:${bed.server.port}`;
-    return signWithKey({ method, path, monitor, nonce, user: 'alice', digest: digestOf(body) }, key);
+    return signWithKey({ method, path, monitor: bed.address, nonce, user: 'alice', digest: digestOf(body) }, key);
   }
   const post = (Authorization: string, path: string, body: object = {}, method = 'POST') =>
     ask(bed, path, { method, body, headers: { Authorization } });

@@ -1,13 +1,9 @@
 import { expect } from 'chai';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 describe('the stream for the live page', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed();
 
   /** The names of the first messages, up to `now`. */
   const firstMessages = async (path: string): Promise<readonly string[]> => {

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../../sentinel/index.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const ADD = '/api/v1/groups/telemetry/members/add';
 const REMOVE = '/api/v1/groups/telemetry/members/remove';
@@ -9,11 +10,7 @@ const M8 = monitorId('10.0.0.8:26379');
 const S8 = serverId('10.0.0.8:6379');
 
 describe('members over HTTP', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed();
 
   const asked: readonly [string, string, object, object][] = [
     ['a new host', ADD, { host: '10.0.0.8' }, { kind: 'add', monitor: M8, server: S8, before: null }],

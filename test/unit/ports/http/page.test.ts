@@ -1,14 +1,11 @@
 import { expect } from 'chai';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const GZIP = { headers: { 'Accept-Encoding': 'gzip' } };
 
 describe('the files of the live page', () => {
-  let bed: HttpBed;
-  before(async () => {
-    bed = await startHttpBed();
-  });
-  after(() => bed.server.close());
+  const bed = useHttpBed();
 
   it('are complete, cacheable, and smaller than 50 KB', async () => {
     const { text } = await ask(bed, '/');

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type GroupSnapshot, type ServerSnapshot, type View } from '../../../../sentinel/index.js';
 import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../kit/monitor/sample-snapshot.js';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const SELF = monitorId('10.0.0.5:26379');
 const OWN = serverId('10.0.0.5:6379');
@@ -91,11 +92,7 @@ type PingWord = keyof typeof PING_STATUSES;
 const PING_STATUSES = { ok: [200, 200], standby: [200, 503], down: [503, 503] };
 
 describe('the probes for load balancers', () => {
-  let bed: HttpBed;
-  before(async () => {
-    bed = await startHttpBed();
-  });
-  after(() => bed.server.close());
+  const bed = useHttpBed();
 
   const statusOf = async (path: string, method = 'GET') => (await ask(bed, path, { method })).status;
 
@@ -141,12 +138,10 @@ describe('the probes for load balancers', () => {
 
   it('keep readers away from a replica in never_read, which stays ready', async () => {
     const { supervisor } = bed;
-    const settings = supervisor.settings.bind(supervisor);
     supervisor.snapshots = [asReplica()];
-    const given = settings('telemetry');
+    const given = supervisor.settings('telemetry');
     supervisor.settings = () => given && { ...given, neverRead: [OWN] };
     const statuses = await Promise.all(['/replica', '/read-only', '/readiness'].map((path) => statusOf(path)));
-    supervisor.settings = settings;
     expect(statuses).to.deep.equal([503, 503, 200]);
   });
 

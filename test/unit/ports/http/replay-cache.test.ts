@@ -3,27 +3,23 @@ import { Socket } from 'node:net';
 import { expect } from 'chai';
 import { PendingConnections, ReplayCache } from '../../../../src/ports/http/replay-cache.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { sendBytes, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { sendBytes } from '../../../kit/monitor/http-bed.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const PARSED = 'http.server.request.start';
 
 describe('a repeated probe', () => {
-  let bed: HttpBed;
+  const bed = useHttpBed();
   let parsed = 0;
   const count = (): void => void (parsed += 1);
   const send = (text: string): Promise<string> => sendBytes(bed, [Buffer.from(text)]);
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
-    bed.supervisor.snapshots = [sampleSnapshot()];
+  beforeEach(() => {
     parsed = 0;
     subscribe(PARSED, count);
   });
-  afterEach(async () => {
-    unsubscribe(PARSED, count);
-    await bed.server.close();
-  });
+  afterEach(() => void unsubscribe(PARSED, count));
 
   it('is not parsed each time, and gets a fresh response as soon as the group changes', async () => {
     const probe = 'GET /liveness HTTP/1.0\r\n\r\n';

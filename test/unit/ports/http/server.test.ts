@@ -1,20 +1,11 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
-import { systemTimers } from '../../../../src/platform/timers.js';
-import { createHttpServer } from '../../../../src/ports/http/server.js';
-import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { createReception } from '../../../kit/monitor/reception.js';
-import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask } from '../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { useHttpBed } from './use-http-bed.js';
 
 describe('the HTTP server', () => {
-  let bed: HttpBed;
-
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed();
 
   it('lists the groups with their state', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing', hasQuorum: false })];
@@ -129,20 +120,19 @@ describe('the HTTP server', () => {
   });
 
   it('rejects with E_PORT_IN_USE when the port is taken', async () => {
-    const second = otherServer({ port: bed.server.port });
-    await expectRejection(second.listen(), 'E_PORT_IN_USE', `HTTP port in use: 127.0.0.1:${bed.server.port}`);
-  });
-
-  it('rejects with E_LISTEN when the address does not belong to this host', async () => {
     await expectRejection(
-      otherServer({ host: '192.0.2.1', port: 0 }).listen(),
-      'E_LISTEN',
-      'cannot listen for HTTP on 192.0.2.1:0',
+      bed.startOther({ port: bed.server.port }),
+      'E_PORT_IN_USE',
+      `HTTP port in use: 127.0.0.1:${bed.server.port}`,
     );
   });
 
+  it('rejects with E_LISTEN when the address does not belong to this host', async () => {
+    await expectRejection(bed.startOther({ host: '192.0.2.1' }), 'E_LISTEN', 'cannot listen for HTTP on 192.0.2.1:0');
+  });
+
   it('closes despite an open connection, and can be closed twice', async () => {
-    const { server } = await startHttpBed();
+    const { server } = bed;
     const { createConnection } = await import('node:net');
     const socket = createConnection({ host: '127.0.0.1', port: server.port });
     await new Promise((resolve) => socket.once('connect', resolve));
@@ -153,25 +143,8 @@ describe('the HTTP server', () => {
   });
 });
 
-function otherServer({ host = '127.0.0.1', port }: { host?: string; port: number }) {
-  const metrics = { text: async () => '', contentType: 'text/plain' };
-  return createHttpServer({
-    ...createReception(),
-    supervisor: createFakeSupervisor(),
-    host,
-    port,
-    secrets: () => [],
-    timers: systemTimers,
-    metrics,
-    log: { error: () => undefined },
-  });
-}
-
-async function expectRejection(attempt: Promise<void>, code: string, message: string): Promise<void> {
-  const error = await attempt.then(
-    () => null,
-    (reason: unknown) => reason,
-  );
+async function expectRejection(attempt: Promise<unknown>, code: string, message: string): Promise<void> {
+  const error = await attempt.catch((reason: unknown) => reason);
   expect(error).to.be.instanceOf(Error).with.property('code', code);
   expect(error).to.have.property('message').that.includes(message);
 }

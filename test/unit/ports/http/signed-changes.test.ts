@@ -3,28 +3,23 @@ import { expect } from 'chai';
 import { digestOf, signRequest } from '../../../../src/api/signature.js';
 import type { SignedRequest } from '../../../../src/api/signed-request.js';
 import { readText } from '../../../kit/source/source-tree.js';
-import { ask, startHttpBed, type HttpBed, type Reply } from '../../../kit/monitor/http-bed.js';
+import { ask, type HttpBed, type Reply } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const ORDER = '/api/v1/groups/telemetry/order';
 const SECRET = 'correct horse battery';
 const BODY = JSON.stringify({ order: ['10.0.0.6', '10.0.0.5:6379', '10.0.0.7'] });
 
 describe('changes on a monitor with a secret', () => {
-  let bed: HttpBed;
-
-  beforeEach(async () => {
-    bed = await startHttpBed({ secret: [SECRET, 'the secret before that'] });
-  });
-  afterEach(() => bed.server.close());
+  const bed = useHttpBed({ secret: [SECRET, 'the secret before that'] });
 
   const nonceOf = async (from: HttpBed): Promise<string> => {
     const { json } = await ask(from, '/api/v1/nonce');
     return (json as { nonce: string }).nonce;
   };
-  const addressOf = ({ host, server }: HttpBed) => `${host}:${server.port}`;
   /** Signs a valid request, with optional overrides. */
   const sign = async (change: Partial<SignedRequest> = {}, secrets: readonly string[] = [SECRET]): Promise<string> => {
-    const request = { method: 'PUT', path: ORDER, monitor: addressOf(bed), user: 'alice', digest: digestOf(BODY) };
+    const request = { method: 'PUT', path: ORDER, monitor: bed.address, user: 'alice', digest: digestOf(BODY) };
     return signRequest({ ...request, nonce: change.nonce ?? (await nonceOf(bed)), ...change }, secrets);
   };
   const send = (authorization: string, { path = ORDER, rawBody = BODY } = {}): Promise<Reply> =>
@@ -50,17 +45,13 @@ describe('changes on a monitor with a secret', () => {
   });
 
   it('are refused if they were signed for another monitor', async () => {
-    const dead = await startHttpBed({ host: '127.72.5.2' });
-    const monitor = addressOf(dead);
-    await dead.server.close();
+    const { address: monitor } = await bed.startOther({ host: '127.72.5.2' });
     expectRefused(await send(await sign({ monitor })), /signature does not match/);
   });
 
   it('are refused with the nonce of another monitor, or with a forged one', async () => {
-    const other = await startHttpBed({ host: '127.72.5.2', secret: SECRET });
-    const foreign = await nonceOf(other);
-    await other.server.close();
-    for (const nonce of [foreign, `9.${'a'.repeat(32)}.${'b'.repeat(32)}`, 'x']) {
+    const other = await bed.startOther({ host: '127.72.5.2', secret: SECRET });
+    for (const nonce of [await nonceOf(other), `9.${'a'.repeat(32)}.${'b'.repeat(32)}`, 'x']) {
       expectRefused(await send(await sign({ nonce })), /nonce is unknown, expired or already used/);
     }
   });
@@ -90,7 +81,7 @@ describe('changes on a monitor with a secret', () => {
 
   it('are accepted from a program that follows the documentation', async () => {
     const [nonce, digest] = [await nonceOf(bed), createHash('sha256').update(BODY).digest('hex')];
-    const text = ['quorate request', 'PUT', ORDER, addressOf(bed), nonce, 'bob', digest].join('\n');
+    const text = ['quorate request', 'PUT', ORDER, bed.address, nonce, 'bob', digest].join('\n');
     const signature = createHmac('sha256', SECRET).update(text).digest('hex');
     const shown = readText('docs/reference/http.md').match(/^Authorization: (.*)$/m)?.[1] ?? '';
     const values: Record<string, string> = { NONCE: nonce, USER: 'bob', DIGEST: digest, SIGNATURE: signature };

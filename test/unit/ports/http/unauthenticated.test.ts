@@ -6,22 +6,16 @@ import { invitationBody, joinBody } from '../../../../src/ports/http/requests.js
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { entry } from '../../events/history/entries.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { ask, sendBytes, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask, sendBytes } from '../../../kit/monitor/http-bed.js';
+import { useHttpBed } from './use-http-bed.js';
 
 const secret = 'correct horse battery';
 const sampleEvent = entry(5, 1).event;
 
 describe('an unauthenticated client on the HTTP port', () => {
-  let bed: HttpBed;
-  let sockets: Socket[];
-  beforeEach(async () => {
-    sockets = [];
-    bed = await startHttpBed({ secret });
-  });
-  afterEach(async () => {
-    for (const socket of sockets) socket.destroy();
-    await bed.server.close();
-  });
+  const bed = useHttpBed({ secret });
+  const sockets: Socket[] = [];
+  afterEach(() => sockets.splice(0).forEach((socket) => socket.destroy()));
 
   const connect = (localAddress: string, text: string) => {
     const socket = createConnection({ host: bed.host, port: bed.server.port, localAddress });
@@ -56,7 +50,7 @@ describe('an unauthenticated client on the HTTP port', () => {
   });
 
   it('must send changes with a JSON body, even an empty one', async () => {
-    bed = await startHttpBed();
+    await bed.restart();
     for (const body of [{}, { rawBody: '{}', headers: { 'Content-Type': 'text/plain' } }, { body: [] }]) {
       const { status } = await ask(bed, '/api/v1/groups/telemetry/lost/x/drop', { method: 'POST', ...body });
       expect(status).to.equal(400);
@@ -68,13 +62,12 @@ describe('an unauthenticated client on the HTTP port', () => {
   it('is audited when it requests a change, as is an authorized client', async () => {
     await ask(bed, '/api/v1/groups/telemetry/failover', { method: 'POST', body: {} });
     await ask(bed, '/api/v1/groups');
-    const open = await startHttpBed();
+    const open = await bed.startOther();
     await ask(open, '/api/v1/groups/telemetry/failover', {
       method: 'POST',
       body: { accept_loss_bytes: 1 },
       headers: { 'Quorate-User': 'J%C3%BCrgen' },
     });
-    await open.server.close();
     const shown = [...bed.reception.entries, ...open.reception.entries].map(({ by, request, args, outcome }) => [
       by,
       request,
@@ -91,12 +84,11 @@ describe('an unauthenticated client on the HTTP port', () => {
   });
 
   it('is audited for a join, whose token authorizes it, and no key of an invitation is logged', async () => {
-    const open = await startHttpBed();
+    const open = await bed.startOther();
     for (const [path, { example }] of Object.entries({ join: joinBody, invitations: invitationBody }))
       await ask(open, `/api/v1/${path}`, { method: 'POST', body: JSON.parse(example) as object });
     open.supervisor.joining.respond = () => Promise.reject(new AppError('E_TOKEN', 'unknown'));
     await ask(open, '/api/v1/join', { method: 'POST', body: JSON.parse(joinBody.example) as object });
-    await open.server.close();
     const { entries } = open.reception;
     expect(entries.map(({ by, outcome }) => `${by} ${outcome}`)).to.deep.equal([
       'token done',
@@ -126,9 +118,8 @@ describe('an unauthenticated client on the HTTP port', () => {
     });
 
     it(`is audited for ${method} ${path} when it is authorized`, async () => {
-      const open = await startHttpBed();
+      const open = await bed.startOther();
       await ask(open, asked, { method, body: {} });
-      await open.server.close();
       expect(open.reception.entries.map(({ by, request }) => [by, request])).to.deep.equal([
         ['local', `${method} ${asked}`],
       ]);
@@ -195,9 +186,8 @@ describe('an unauthenticated client on the HTTP port', () => {
   });
 
   it('gets a busy error if its request is not scheduled in time', async () => {
-    const busy = await startHttpBed({ scheduler: { schedule: () => undefined, close: () => undefined } });
+    const busy = await bed.startOther({ scheduler: { schedule: () => undefined, close: () => undefined } });
     const { status } = await ask(busy, '/healthz');
-    await busy.server.close();
     expect(status).to.equal(503);
     expect(busy.reception.limits.counts().get('unfinished_request') ?? 0).to.equal(0);
   });

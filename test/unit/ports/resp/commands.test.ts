@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { startTestServer, type TestServer } from './test-server.js';
+import { useTestServer } from './test-server.js';
 
 const bulk = (text: string): string => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 const bulks = (...texts: string[]): string => `*${texts.length}\r\n${texts.map(bulk).join('')}`;
@@ -97,18 +97,11 @@ const CASES: readonly Case[] = [
 ];
 
 describe('resp/commands', () => {
-  let bed: TestServer;
-  beforeEach(async () => {
-    bed = await startTestServer();
-  });
-  afterEach(() => bed.close());
+  const bed = useTestServer();
 
   for (const [words, resp2, resp3 = resp2] of CASES) {
     it(`${words.slice(0, 60).replaceAll('\x01', '^A')} has the same reply as in Redis Sentinel`, async () => {
-      if (words.startsWith('AUTH')) {
-        await bed.close();
-        bed = await startTestServer({ password: null });
-      }
+      if (words.startsWith('AUTH')) await bed.restart({ password: null });
       const client = await bed.client();
       expect(await client.ask(...words.split(' '))).to.equal(resp2);
       await client.ask('HELLO', '3');

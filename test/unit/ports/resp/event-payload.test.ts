@@ -43,26 +43,16 @@ describe('resp/event-payload', () => {
       expect(eventPayload('g', emitted, (id) => (id === monitor ? ID : null))).to.equal(payload);
     });
   }
-});
 
-describe('an event about a replica', () => {
-  it('names it by its announced address, as SENTINEL REPLICAS does', () => {
+  const announce = (host: string) => `pod-${host.at(-1)}`;
+
+  it('names a replica by its announced address, as SENTINEL REPLICAS does', () => {
     const event = { kind: 'serverUp', server: replica, master, atUnixMs: 0, version: null } as const;
-    const announce = (host: string) => `pod-${host.at(-1)}`;
     expect(eventPayload('g', event, () => null, announce)).to.equal('slave pod-6:6379 pod-6 6379 @ g pod-5 6379');
   });
-});
 
-describe('+switch-master', () => {
-  it('has the announced hosts', () => {
+  it('has the announced hosts in +switch-master', () => {
     const event = { kind: 'masterChanged', former: master, master: replica, atUnixMs: 0, version: null } as const;
-    expect(
-      eventPayload(
-        'g',
-        event,
-        () => null,
-        (host) => `pod-${host.at(-1)}`,
-      ),
-    ).to.equal('g pod-5 6379 pod-6 6379');
+    expect(eventPayload('g', event, () => null, announce)).to.equal('g pod-5 6379 pod-6 6379');
   });
 });

@@ -69,17 +69,10 @@ export function groupSnapshot(changes: Partial<GroupSnapshot> = {}): GroupSnapsh
 }
 
 export function fakeSupervisor(): FakeSupervisor {
-  const settings = {
-    engine: 'redis',
-    quorum: 2,
-    downAfterMs: 5000,
-    parallelSyncs: 1,
-  };
   return createFakeSupervisor([groupSnapshot()], {
     monitor: SELF,
     runId: 'a'.repeat(40),
     startedUnixMs: Date.now() - 60_000,
-    settings: (group) => (group === 'telemetry' ? settings : undefined),
     runIdOf: (monitor) => (monitor === '127.0.0.6:26379' ? 'b'.repeat(40) : null),
     statistics: () => undefined,
   });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import type { Answer, RefusalCode } from '../../../../src/texts/refusals.js';
 import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from './loopback-cluster.js';
-import { startTestServer, type TestServer } from './test-server.js';
+import { useTestServer } from './test-server.js';
 import type { WireClient } from './wire-client.js';
 
 /** Converts a flat array of bulk strings to an object. Fails if a value has another type. */
@@ -28,13 +28,11 @@ function lostMaster() {
 }
 
 describe('resp/sentinel-commands', () => {
-  let bed: TestServer;
+  const bed = useTestServer();
   let client: WireClient;
   beforeEach(async () => {
-    bed = await startTestServer();
     client = await bed.client();
   });
-  afterEach(() => bed.close());
 
   it('GET-MASTER-ADDR-BY-NAME names the old master while a failover has not ended', async () => {
     bed.supervisor.emitEvent('telemetry', { kind: 'masterDown', server: MASTER, agreeing: 2, quorum: 2 });

@@ -1,24 +1,15 @@
 import { expect } from 'chai';
 import { createServer, type Socket } from 'node:net';
-import { pino } from 'pino';
 import { serverId } from '../../../../sentinel/index.js';
 import { AppError } from '../../../../src/platform/errors.js';
-import { RespServer } from '../../../../src/ports/resp/server.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { createReception } from '../../../kit/monitor/reception.js';
-import { fakeSupervisor } from './loopback-cluster.js';
-import { startTestServer, type TestServer } from './test-server.js';
+import { startTestServer, useTestServer } from './test-server.js';
 
 describe('resp/server', () => {
-  let bed: TestServer;
-  const start = async (changes: Parameters<typeof startTestServer>[0] = {}): Promise<TestServer> => {
-    bed = await startTestServer(changes);
-    return bed;
-  };
-  afterEach(() => bed.close());
+  const bed = useTestServer();
 
   describe('with a password', () => {
-    beforeEach(() => start({ password: 'secret' }));
+    beforeEach(() => bed.restart({ password: 'secret' }));
 
     it('an unknown command is rejected before authentication is checked', async () => {
       const client = await bed.client();
@@ -60,7 +51,6 @@ describe('resp/server', () => {
   });
 
   it('a protocol error is reported, then the connection is closed', async () => {
-    await start();
     const client = await bed.client();
     client.write('PING\r\n*1\r\n+x\r\nPING\r\n');
     expect(await client.rest()).to.equal("+PONG\r\n-ERR Protocol error: expected '$', got '+'\r\n");
@@ -68,7 +58,6 @@ describe('resp/server', () => {
 
   for (const word of ['POST / HTTP/1.1', 'Host: there', 'host: there']) {
     it(`a request that begins with ${word} closes the connection without a reply`, async () => {
-      await start();
       const client = await bed.client();
       client.write(`${word}\r\nPING\r\n`);
       expect(await client.rest()).to.equal('');
@@ -76,8 +65,6 @@ describe('resp/server', () => {
   }
 
   describe('subscriptions', () => {
-    beforeEach(() => start());
-
     it('are confirmed one by one, with a running count', async () => {
       const client = await bed.client();
       client.write(
@@ -156,7 +143,6 @@ describe('resp/server', () => {
   });
 
   it('a subscriber that does not read is disconnected', async () => {
-    await start();
     const client = await bed.client();
     await client.ask('HELLO', '3');
     await client.ask('PSUBSCRIBE', '*');
@@ -168,7 +154,6 @@ describe('resp/server', () => {
   });
 
   it('the server stops reading from a client that does not read its replies', async () => {
-    await start();
     const client = await bed.client();
     client.socket.pause();
     const word = 'x'.repeat(100_000);
@@ -182,7 +167,7 @@ describe('resp/server', () => {
   });
 
   it('a client over the limit is refused, and can connect later', async () => {
-    await start({ maxClients: 1, password: 'secret' });
+    await bed.restart({ maxClients: 1, password: 'secret' });
     const first = await bed.client();
     expect(await first.ask('AUTH', 'secret')).to.equal('+OK\r\n');
     const second = await bed.client();
@@ -196,7 +181,7 @@ describe('resp/server', () => {
 
   it('QUORATE LINK hands over the connection with the bytes that follow', async () => {
     const taken: { socket: Socket; args: string[]; rest: string }[] = [];
-    await start({
+    await bed.restart({
       password: 'secret',
       acceptPeer: (socket, args, rest) => void taken.push({ socket, args, rest: rest.toString() }),
     });
@@ -215,25 +200,18 @@ describe('resp/server', () => {
   });
 
   it('a port that is in use is reported with its address', async () => {
-    await start();
-    const taken = createServer();
-    await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
-    const address = taken.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
+    const { port } = bed.server;
     expect(await listenError('127.0.0.1', port)).to.include({
       code: 'E_PORT_IN_USE',
       message: `port in use: 127.0.0.1:${port}`,
     });
-    await new Promise((resolve) => taken.close(resolve));
   });
 
   it('an address that is not local is reported', async () => {
-    await start();
     expect(await listenError('203.0.113.1', 26379)).to.include({ code: 'E_LISTEN' });
   });
 
   it('close disconnects every client and frees the port', async () => {
-    await start();
     const client = await bed.client();
     const { port } = bed.server;
     await client.ask('PING');
@@ -247,17 +225,7 @@ describe('resp/server', () => {
 });
 
 async function listenError(host: string, port: number): Promise<unknown> {
-  const server = new RespServer({
-    ...createReception(),
-    supervisor: fakeSupervisor(),
-    host,
-    port,
-    password: () => null,
-    allowsSimulatedFailures: false,
-    acceptPeer: (socket) => socket.destroy(),
-    log: pino({ level: 'silent' }),
-  });
-  const failure = await server.listen().catch((cause: unknown) => cause);
+  const failure = await startTestServer({ host, port }).catch((cause: unknown) => cause);
   expect(failure).to.be.instanceOf(AppError);
   return failure;
 }

@@ -54,3 +54,13 @@ export async function startTestServer(changes: TestOptions = {}): Promise<TestSe
     },
   };
 }
+
+/** Gives each test of a `describe` a new server. The fields of the result are those of the current test. */
+export function useTestServer(options?: TestOptions) {
+  const start = async (changes?: TestOptions): Promise<void> => void Object.assign(bed, await startTestServer(changes));
+  const restart = (changes?: TestOptions): Promise<void> => bed.close().then(() => start(changes));
+  const bed = { restart } as TestServer & { readonly restart: typeof restart };
+  beforeEach(() => start(options));
+  afterEach(() => bed.close());
+  return bed;
+}

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { startTestServer, type TestServer } from './test-server.js';
+import { useTestServer } from './test-server.js';
 
 /** The commands that client libraries need. */
 const PUBLIC = [
@@ -41,8 +41,7 @@ const ADMIN = [
 const BETWEEN_SENTINELS = ['PUBLISH __sentinel__:hello x', 'SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.5 6379 1 *'];
 
 describe('an unauthenticated client on the RESP port', () => {
-  let bed: TestServer;
-  afterEach(() => bed.close());
+  const bed = useTestServer({ password: null });
 
   /** Sends each command from a new client, and returns the replies. */
   const replies = async (requests: readonly string[], login: readonly string[] = []) => {
@@ -58,9 +57,7 @@ describe('an unauthenticated client on the RESP port', () => {
 
   for (const password of [null, 'secret']) {
     describe(`of quorated ${password === null ? 'without' : 'with'} a password`, () => {
-      beforeEach(async () => {
-        bed = await startTestServer({ password });
-      });
+      beforeEach(() => bed.restart({ password }));
 
       it('may send the commands that client libraries need', async () => {
         for (const [index, reply] of (await replies(PUBLIC)).entries()) {
@@ -79,7 +76,6 @@ describe('an unauthenticated client on the RESP port', () => {
   }
 
   it('is told which setting to change, or which ts command to use instead', async () => {
-    bed = await startTestServer({ password: null });
     expect(await replies(['SENTINEL FAILOVER telemetry', 'CLIENT LIST'])).to.deep.equal([
       '-NOPERM SENTINEL FAILOVER requires authentication, but this monitor has no password: run ts failover, or set monitor.password_file\r\n',
       '-NOPERM CLIENT LIST requires authentication, but this monitor has no password: set monitor.password_file\r\n',
@@ -87,26 +83,25 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('gains nothing from AUTH if no password is configured', async () => {
-    bed = await startTestServer({ password: null });
     const [reply] = await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'default', 'anything']);
     expect(reply).to.match(/^-NOPERM /);
   });
 
   it('may send admin commands after authenticating', async () => {
-    bed = await startTestServer({ password: 'secret' });
+    await bed.restart({ password: 'secret' });
     for (const reply of await replies(ADMIN, ['AUTH', 'secret'])) expect(reply).to.match(/^[^-]/);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
   it('cannot crash a monitor with SIMULATE-FAILURE unless that is enabled', async () => {
-    bed = await startTestServer({ password: 'secret', allowsSimulatedFailures: false });
+    await bed.restart({ password: 'secret', allowsSimulatedFailures: false });
     const [reply] = await replies(['SENTINEL SIMULATE-FAILURE crash-after-election'], ['AUTH', 'secret']);
     expect(reply).to.match(/^-ERR .* started with --allow-simulated-failures/);
     expect(bed.supervisor.crashPoints).to.deep.equal([]);
   });
 
   it('is audited when it requests a change, as is an authenticated client', async () => {
-    bed = await startTestServer({ password: 'secret' });
+    await bed.restart({ password: 'secret' });
     await replies(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
     await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
     const shown = bed.reception.entries.map(({ by, request, group, args, outcome }) => [
@@ -125,7 +120,7 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('leaves no password of SENTINEL SET in the audit log, nor does an authenticated client', async () => {
-    bed = await startTestServer({ password: 'secret' });
+    await bed.restart({ password: 'secret' });
     const requests = ['quorum 2 AUTH-PASS 1234', 'authpass 1234'].map((words) => `SENTINEL SET telemetry ${words}`);
     await replies(requests);
     await replies(requests, ['AUTH', 'secret']);
@@ -136,7 +131,7 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('is locked out after repeated wrong passwords, without affecting other addresses', async () => {
-    bed = await startTestServer({ password: 'secret' });
+    await bed.restart({ password: 'secret' });
     const client = await bed.client('127.71.1.1');
     for (let n = 0; n < 11; n += 1) expect(await client.ask('AUTH', `${n}`)).to.match(/^-WRONGPASS /);
     expect(await client.ask('AUTH', 'secret')).to.match(/^-ERR Too many failed authentication attempts/);
@@ -145,7 +140,6 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('may have 16 subscriptions with short names', async () => {
-    bed = await startTestServer({ password: null });
     const client = await bed.client();
     await client.ask('HELLO', '3');
     const names = Array.from({ length: 17 }, (_, n) => `*[${n}]`);
@@ -155,7 +149,6 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('may send only small requests', async () => {
-    bed = await startTestServer({ password: null });
     for (const request of ['*2\r\n$4\r\nPING\r\n$4000000\r\n', `PING ${'x'.repeat(9000)}`]) {
       const client = await bed.client();
       client.write(request);
@@ -168,7 +161,7 @@ describe('an unauthenticated client on the RESP port', () => {
     let timers: ReturnType<typeof createManualTimers>;
     beforeEach(async () => {
       timers = createManualTimers();
-      bed = await startTestServer({ password: null, timers });
+      await bed.restart({ password: null, timers });
     });
 
     it('is disconnected if it does not complete a request', async () => {
@@ -202,7 +195,7 @@ describe('an unauthenticated client on the RESP port', () => {
   });
 
   it('is evicted by a newer connection from its address, unless it has authenticated', async () => {
-    bed = await startTestServer({ password: 'secret', maxClientsPerSender: 3 });
+    await bed.restart({ password: 'secret', maxClientsPerSender: 3 });
     const operator = await bed.client();
     await operator.ask('AUTH', 'secret');
     const [first, second] = [await bed.client(), await bed.client()];
@@ -217,7 +210,7 @@ describe('an unauthenticated client on the RESP port', () => {
 
   it('does not compete with peer links for connections', async () => {
     let links = 0;
-    bed = await startTestServer({ password: null, maxClients: 2, acceptPeer: () => void (links += 1) });
+    await bed.restart({ password: null, maxClients: 2, acceptPeer: () => void (links += 1) });
     for (let n = 0; n < 5; n += 1) {
       (await bed.client()).write('QUORATE LINK HELLO {}\r\n');
       await waitFor('a link', () => links > n);
@@ -230,11 +223,7 @@ describe('an unauthenticated client on the RESP port', () => {
 });
 
 describe('a flood on the RESP port', () => {
-  let bed: TestServer;
-  beforeEach(async () => {
-    bed = await startTestServer({ password: null });
-  });
-  afterEach(() => bed.close());
+  const bed = useTestServer({ password: null });
 
   it('does not delay events for other clients', async () => {
     const listening = await bed.client('127.71.1.2');

@@ -1,0 +1,27 @@
+import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+
+type Options = Parameters<typeof startHttpBed>[0];
+/** `address` is `host:port`. */
+type RunningBed = HttpBed & { readonly address: string };
+
+export interface UsedHttpBed extends RunningBed {
+  /** Replaces the server and its supervisor for the rest of the test. */
+  restart(options?: Options): Promise<void>;
+  /** Starts a further server, which is also closed after the test. */
+  startOther(options?: Options): Promise<RunningBed>;
+}
+
+/** Gives each test of a `describe` a new HTTP server. The fields of the result are those of the current test. */
+export function useHttpBed(options?: Options): UsedHttpBed {
+  const started: HttpBed[] = [];
+  const startOther = async (own?: Options): Promise<RunningBed> => {
+    const other = await startHttpBed(own);
+    started.push(other);
+    return { ...other, address: `${other.host}:${other.server.port}` };
+  };
+  const restart = async (own?: Options): Promise<void> => void Object.assign(bed, await startOther(own));
+  const bed = { restart, startOther } as UsedHttpBed;
+  beforeEach(() => restart(options));
+  afterEach(() => Promise.all(started.splice(0).map(({ server }) => server.close())));
+  return bed;
+}
