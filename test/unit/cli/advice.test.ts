@@ -5,12 +5,12 @@ import { COMMANDS } from '../../../src/cli/sections.js';
 import { withGroup } from '../../../src/texts/advice.js';
 import { answerOf } from '../../../src/texts/refusals.js';
 import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
-import { ask, startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { ask } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { readSources, type SourceFile } from '../../kit/source/source-tree.js';
 import { suggestedCommands } from '../../kit/suggested-commands.js';
 import { M, S } from '../../kit/worlds/lab.js';
-import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 /** What an operator would put in the place of each placeholder. */
 const VALUES: Readonly<Record<string, string>> = {
@@ -26,20 +26,16 @@ const PAUSE = { untilUnixMs: 1_800_000_000_000, reason: 'new disks' };
 const FAILED = { server: S(6), unfit: 'failed' } as const;
 
 describe('a command that a message suggests, in a cluster of several groups', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
+  const { bed, run } = useMonitor();
+  beforeEach(() => {
     showNotes([]);
   });
-  afterEach(() => bed.server.close());
 
   /** Some commands contact every monitor, so the only one is the bed. */
   function showNotes(notes: readonly Note[]): void {
     const monitors = [sampleMonitor({ monitor: monitorId('127.0.0.1:26379'), isSelf: true })];
     bed.supervisor.snapshots = [sampleSnapshot({ monitors }), sampleSnapshot({ group: 'billing', monitors, notes })];
   }
-
-  const run = (...words: readonly string[]) => ts([...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
 
   /** Each command must be accepted by the parser, select a group, and change no group but `billing`. */
   async function follow(text: string): Promise<number> {

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
 import type { RefusalCode } from '../../../src/texts/refusals.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_UNKNOWN_SERVER', 64],
@@ -26,29 +25,20 @@ const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
 ];
 
 describe('ts', () => {
-  let bed: HttpBed;
-  let at: readonly string[];
+  const { bed, run } = useMonitor();
   const addServer = ['add', 'server', '10.0.0.6', '10.0.0.5:6379', '10.0.0.7'];
-
-  const start = async (options: { secret?: string } = {}) => {
-    bed = await startHttpBed(options);
-    at = ['--monitor', `127.0.0.1:${bed.server.port}`];
-  };
-
-  beforeEach(() => start());
-  afterEach(() => bed.server.close());
 
   it('changes the order with add server, and prints what was done', async () => {
     const text = '10.0.0.6 is master now (was 10.0.0.5); 10.0.0.5, 10.0.0.7 follow.';
     bed.supervisor.answer = { isDone: true, text };
-    const { exitCode, stdout, stderr } = await ts([...addServer, ...at]);
+    const { exitCode, stdout, stderr } = await run(...addServer);
     expect([exitCode, stdout, stderr]).to.deep.equal([0, `${text}\n`, '']);
     const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
   });
 
   it('changes nothing for an argument that is neither a name nor an address', async () => {
-    const { exitCode, stderr } = await ts(['add', 'server', '10.0.6', '10.0.0.5', ...at]);
+    const { exitCode, stderr } = await run('add', 'server', '10.0.6', '10.0.0.5');
     expect(exitCode).to.equal(64);
     expect(stderr).to.match(/^ts: "10\.0\.6" is not a host name or an IP address \[E_HOST_NAME\]\nWrite the host as /);
     expect(bed.supervisor.requests).to.deep.equal([]);
@@ -63,7 +53,7 @@ describe('ts', () => {
         : server,
     );
     bed.supervisor.snapshots = [sampleSnapshot({ servers: copying })];
-    const { exitCode, stderr } = await ts([...addServer, ...at]);
+    const { exitCode, stderr } = await run(...addServer);
     expect(exitCode).to.equal(1);
     expect(stderr).to.equal(`ts: 10.0.0.6:6379 cannot be master [E_NOT_ELIGIBLE]
 10.0.0.6 is still syncing from the master: wait until \`ts show server\` reports it as ok, then repeat the command.
@@ -73,14 +63,14 @@ describe('ts', () => {
   for (const [code, expected] of REFUSALS) {
     it(`changes nothing on ${code}, and exits with ${expected}`, async () => {
       bed.supervisor.answer = { isDone: false, code, text: 'this is why' };
-      const { exitCode, stdout, stderr } = await ts([...addServer, ...at]);
+      const { exitCode, stdout, stderr } = await run(...addServer);
       expect([exitCode, stdout, stderr]).to.deep.equal([expected, '', `ts: this is why [${code}]\n`]);
     });
   }
 
   it('sends a failover request with the accepted loss', async () => {
-    await ts(['failover', ...at]);
-    await ts(['failover', '--group', 'telemetry', '--accept-loss', '2048', ...at]);
+    await run('failover');
+    await run('failover', '--group', 'telemetry', '--accept-loss', '2048');
     expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
       { kind: 'failover', acceptLossBytes: 0 },
       { kind: 'failover', acceptLossBytes: 2048 },
@@ -89,19 +79,19 @@ describe('ts', () => {
 
   for (const loss of ['-1', '1.5', '1KB', '']) {
     it(`refuses "${loss}" as the accepted loss`, async () => {
-      const { exitCode } = await ts(['failover', `--accept-loss=${loss}`, ...at]);
+      const { exitCode } = await run('failover', `--accept-loss=${loss}`);
       expect([exitCode, bed.supervisor.requests]).to.deep.equal([64, []]);
     });
   }
 
   it('changes nothing if the group is ambiguous', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
-    const { exitCode, stderr } = await ts([...addServer, ...at]);
+    const { exitCode, stderr } = await run(...addServer);
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
       'ts: this monitor has 2 groups; select one [E_USAGE]\nAdd --group, one of: telemetry, billing.\n',
     );
-    expect((await ts([...addServer, '--group', 'billing', ...at])).exitCode).to.equal(0);
+    expect((await run(...addServer, '--group', 'billing')).exitCode).to.equal(0);
     expect(bed.supervisor.requests.map(({ group }) => group)).to.deep.equal(['billing']);
   });
 
@@ -116,13 +106,13 @@ describe('ts', () => {
 
     for (const words of [pause, ['resume']]) {
       it(`applies ${words[0]} to every led group, or to the one that is named`, async () => {
-        expect((await ts([...words, '--dry-run', ...at])).stdout).to.include('billing: Would request to');
-        expect(await ts([...words, ...at])).to.deep.equal({
+        expect((await run(...words, '--dry-run')).stdout).to.include('billing: Would request to');
+        expect(await run(...words)).to.deep.equal({
           exitCode: 0,
           stdout: 'telemetry: Done.\nweb: Skipped, because Quorate only watches it.\nbilling: Done.\n',
           stderr: '',
         });
-        await ts([...words, '--group', 'billing', ...at]);
+        await run(...words, '--group', 'billing');
         expect(changed()).to.deep.equal(['telemetry', 'billing', 'billing']);
       });
     }
@@ -130,7 +120,7 @@ describe('ts', () => {
     it('pauses the others if one refuses, and exits with the code of the refusal', async () => {
       bed.supervisor.request = async (group) =>
         group === 'billing' ? bed.supervisor.answer : { isDone: false, code: 'E_NO_QUORUM', text: 'too few' };
-      const { exitCode, stdout, stderr } = await ts([...pause, '--json', ...at]);
+      const { exitCode, stdout, stderr } = await run(...pause, '--json');
       expect([exitCode, stderr]).to.deep.equal([2, 'telemetry: too few [E_NO_QUORUM]\n']);
       expect(JSON.parse(stdout)).to.nested.include({
         done: false,
@@ -141,35 +131,31 @@ describe('ts', () => {
   });
 
   describe('changes with a secret', () => {
-    let directory: string;
+    const at = useTempDirectory('ts secret ');
 
     beforeEach(async () => {
-      await bed.server.close();
-      await start({ secret: 'correct horse battery' });
-      directory = mkdtempSync(join(tmpdir(), 'ts secret '));
+      await bed.restart({ secret: 'correct horse battery' });
       writeFileSync(
-        join(directory, 'quorate.yaml'),
+        at('quorate.yaml'),
         `monitor:\n  address: 127.0.0.1\n  http_port: ${bed.server.port}\n  secret_file: secret\n`,
       );
     });
 
-    afterEach(() => rmSync(directory, { recursive: true }));
-
     it('are signed when ts can read the secret of the configuration', async () => {
-      writeFileSync(join(directory, 'secret'), 'correct horse battery\n');
-      expect((await ts(addServer, { configFile: join(directory, 'quorate.yaml') })).exitCode).to.equal(0);
-      expect((await ts([...addServer, '--config', join(directory, 'quorate.yaml')])).exitCode).to.equal(0);
+      writeFileSync(at('secret'), 'correct horse battery\n');
+      expect((await ts(addServer, { configFile: at('quorate.yaml') })).exitCode).to.equal(0);
+      expect((await ts([...addServer, '--config', at('quorate.yaml')])).exitCode).to.equal(0);
     });
 
     it('can be any request of the HTTP interface', async () => {
-      writeFileSync(join(directory, 'secret'), 'correct horse battery\n');
+      writeFileSync(at('secret'), 'correct horse battery\n');
       const request = ['request', 'post', '/api/v1/groups/telemetry/failover', '--data', '{"accept_loss_bytes": 7}'];
-      const { exitCode, stdout } = await ts(request, { configFile: join(directory, 'quorate.yaml') });
+      const { exitCode, stdout } = await ts(request, { configFile: at('quorate.yaml') });
       expect([exitCode, JSON.parse(stdout)])
         .to.deep.include(0)
         .and.to.have.nested.property('[1].done', true);
       expect(bed.supervisor.requests[0]?.change).to.deep.equal({ kind: 'failover', acceptLossBytes: 7 });
-      const looking = await ts(['request', 'GET', '/api/v1/groups', ...at]);
+      const looking = await run('request', 'GET', '/api/v1/groups');
       expect(JSON.parse(looking.stdout)).to.have.nested.property('groups[0].group', 'telemetry');
     });
 
@@ -180,12 +166,12 @@ describe('ts', () => {
       ['POST', '/api', '--data', 'x'],
     ]) {
       it(`are not sent for ts request ${words.join(' ')}`, async () => {
-        expect((await ts(['request', ...words, ...at])).exitCode).to.equal(64);
+        expect((await run('request', ...words)).exitCode).to.equal(64);
       });
     }
 
     it('are refused without the secret, and ts prints a hint', async () => {
-      const { exitCode, stderr } = await ts(addServer, { configFile: join(directory, 'quorate.yaml') });
+      const { exitCode, stderr } = await ts(addServer, { configFile: at('quorate.yaml') });
       expect(exitCode).to.equal(3);
       expect(stderr).to.include('must be signed with the cluster secret').and.to.include('secret_file');
       expect(bed.supervisor.requests).to.deep.equal([]);
@@ -194,13 +180,7 @@ describe('ts', () => {
 });
 
 describe('ts check quorum', () => {
-  let bed: HttpBed;
-
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-
-  afterEach(() => bed.server.close());
+  const { bed, run } = useMonitor();
 
   const ids = ['10.0.0.5:26379', '10.0.0.6:26379', '10.0.0.7:26379'].map(monitorId);
   const TABLE: readonly (readonly [number, boolean, number, string])[] = [
@@ -215,7 +195,7 @@ describe('ts check quorum', () => {
         sampleMonitor({ monitor, isSelf: index === 0, isLive: index < live }),
       );
       bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum })];
-      const { exitCode, stdout } = await ts(['check', 'quorum', '--monitor', `127.0.0.1:${bed.server.port}`]);
+      const { exitCode, stdout } = await run('check', 'quorum');
       expect([exitCode, stdout]).to.deep.equal([expected, text]);
     });
   }
@@ -231,13 +211,7 @@ describe('ts check quorum', () => {
       const monitors = ids.map((monitor, index) => sampleMonitor({ monitor, isSelf: index === 0, isLive: index < 2 }));
       const lease = { ...sampleSnapshot().lease, abstainsMs };
       bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum, lease })];
-      const { exitCode, stdout } = await ts([
-        'check',
-        'quorum',
-        '--local',
-        '--monitor',
-        `127.0.0.1:${bed.server.port}`,
-      ]);
+      const { exitCode, stdout } = await run('check', 'quorum', '--local');
       expect([exitCode, stdout]).to.deep.equal([expected, `telemetry: this monitor ${text}\n`]);
     });
   }

@@ -1,16 +1,14 @@
 import { expect } from 'chai';
 import type { Answer } from '../../../src/texts/refusals.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { S } from '../../kit/worlds/lab.js';
-import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 describe('ts drain', () => {
-  let bed: HttpBed;
+  const { bed, run } = useMonitor();
   let marks: boolean[];
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
+  beforeEach(() => {
     marks = [];
     const { host } = bed.supervisor;
     const idle = host.check();
@@ -21,12 +19,9 @@ describe('ts drain', () => {
     host.mark = async (isDrained) => void marks.push(isDrained);
   });
 
-  afterEach(() => bed.server.close());
-
   function drain(...answers: Answer[]) {
     bed.supervisor.host.drain = async () => answers.shift() ?? { isDone: true, text: 'moved' };
-    const address = `127.0.0.1:${bed.server.port}`;
-    return ts(['drain', address, '--monitor', address]);
+    return run('drain', bed.address);
   }
 
   it('retries a switchover that a late response has undone', async () => {
@@ -36,8 +31,7 @@ describe('ts drain', () => {
 
   for (const command of ['drain', 'undrain']) {
     it(`changes nothing with ${command} --dry-run`, async () => {
-      const address = `127.0.0.1:${bed.server.port}`;
-      const { exitCode, stdout } = await ts([command, address, '--dry-run', '--json', '--monitor', address]);
+      const { exitCode, stdout } = await run(command, bed.address, '--dry-run', '--json');
       expect([exitCode, marks]).to.deep.equal([0, []]);
       expect(JSON.parse(stdout)).to.be.an('object');
     });
@@ -58,10 +52,7 @@ describe('ts drain', () => {
       supervisor.host.drain = (group) => new Promise((resolve) => void running.set(group, resolve));
     });
 
-    const start = (...options: string[]) => {
-      const address = `127.0.0.1:${bed.server.port}`;
-      return ts(['drain', address, '--monitor', address, ...options]);
-    };
+    const start = (...options: string[]) => run('drain', bed.address, ...options);
 
     it('moves 16 at a time, and prints only those that have changed', async () => {
       const draining = start();
@@ -79,8 +70,7 @@ describe('ts drain', () => {
       const { supervisor } = bed;
       const servers = [6, 7].map((n) => ({ server: S(n), kind: 'successor', rank: n - 5 }) as const);
       supervisor.forecast = () => ({ servers, hosts: [], budget: null });
-      const rebalance = (...options: string[]) =>
-        ts(['rebalance', '--masters', '--monitor', `127.0.0.1:${bed.server.port}`, ...options]);
+      const rebalance = (...options: string[]) => run('rebalance', '--masters', ...options);
       expect((await rebalance('--dry-run')).stdout).to.include('would be on 10.0.0.5 (8), 10.0.0.6 (8), 10.0.0.7 (8).');
       expect(supervisor.requests).to.deep.equal([]);
       supervisor.answer = { isDone: false, code: 'E_BUSY', text: 'busy' };

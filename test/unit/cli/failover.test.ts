@@ -1,33 +1,28 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { previewOf } from '../../../sentinel/index.js';
 import { readTime } from '../../../src/cli/commands/wait-until.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const SWITCHOVER_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
 
 describe('ts switchover and ts failover', () => {
-  let bed: HttpBed;
-  let asked: readonly string[];
+  const path = useTempDirectory();
+  const { bed, run } = useMonitor();
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
+  beforeEach(() => {
     const { state } = Lab.healthy({ self: 5 });
     bed.supervisor.preview = (_group, change) => previewOf(state, change);
-    asked = ['--monitor', `127.0.0.1:${bed.server.port}`];
   });
 
-  afterEach(() => bed.server.close());
-
   it('differ in whether the monitors may replace a lost master', async () => {
-    for (const command of ['switchover', 'failover']) await ts([command, ...asked]);
+    for (const command of ['switchover', 'failover']) await run(command);
     expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
       { kind: 'failover', acceptLossBytes: 0, isPlanned: true },
       { kind: 'failover', acceptLossBytes: 0 },
@@ -35,15 +30,15 @@ describe('ts switchover and ts failover', () => {
   });
 
   it('ADDRESS puts that server first in the order', async () => {
-    expect((await ts(['failover', '10.0.0.7', ...asked])).exitCode).to.equal(0);
+    expect((await run('failover', '10.0.0.7')).exitCode).to.equal(0);
     const order = [7, 5, 6].map(S);
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
   });
 
   it('ADDRESS changes nothing for an unknown server, or if a loss is accepted', async () => {
-    const unknown = await ts(['failover', '10.0.0.9', ...asked]);
+    const unknown = await run('failover', '10.0.0.9');
     expect(unknown.stderr).to.match(/^ts: 10\.0\.0\.9 is not a known server \[E_UNKNOWN_SERVER\]/);
-    expect((await ts(['failover', '10.0.0.7', '--accept-loss', '5', ...asked])).exitCode).to.equal(64);
+    expect((await run('failover', '10.0.0.7', '--accept-loss', '5')).exitCode).to.equal(64);
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
@@ -53,18 +48,16 @@ describe('ts switchover and ts failover', () => {
     const servers = snapshot.servers.map((each) => (each.role === 'master' ? { ...each, status: down } : each));
     bed.supervisor.snapshots = [{ ...snapshot, servers }];
     bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_MASTER', text: 'the master is down' });
-    const { stderr } = await ts(['failover', '10.0.0.7', '--group', 'telemetry', ...asked]);
+    const { stderr } = await run('failover', '10.0.0.7', '--group', 'telemetry');
     expect(stderr).to.include('To promote the best replica: ts failover --group telemetry\n');
     expect(stderr).to.include('ts failover --group telemetry 10.0.0.7 --force\n');
   });
 
   it('--local never takes a monitor from the environment or a peer for the local one', async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'quorate-local-'));
-    const configFile = join(dir, 'quorate.yaml');
-    const env = { QUORATE_MONITOR: `127.0.0.1:${bed.server.port}` };
+    const configFile = path('quorate.yaml');
+    const env = { QUORATE_MONITOR: bed.address };
     writeFileSync(configFile, `monitor: { address: 127.0.0.2, http_port: 1, peers: [127.0.0.1] }`);
     const { exitCode, stderr } = await ts(['switchover', '--local'], { env, configFile });
-    rmSync(dir, { recursive: true });
     expect(exitCode).to.equal(3);
     expect(stderr).to.include('127.0.0.2:1').and.not.to.include('127.0.0.1');
   });
@@ -78,19 +71,17 @@ describe('ts switchover and ts failover', () => {
       groups: [{ group: 'telemetry', engine: 'redis', needs_drain, blocker: null }],
     });
     bed.supervisor.host.check = leading(false);
-    expect((await ts(['switchover', '--local', ...asked])).stdout).to.equal(
-      'No master is on the host of 10.0.0.5:26379.\n',
-    );
+    expect((await run('switchover', '--local')).stdout).to.equal('No master is on the host of 10.0.0.5:26379.\n');
     bed.supervisor.host.check = leading(true);
-    expect((await ts(['switchover', '--local', ...asked])).stdout, 'without a lease').to.match(/^No master/);
+    expect((await run('switchover', '--local')).stdout, 'without a lease').to.match(/^No master/);
     const snapshot = bed.supervisor.snapshot('telemetry') ?? expect.fail('no group');
     bed.supervisor.snapshot = () => ({ ...snapshot, lease: { ...snapshot.lease, isOn: true } });
-    expect((await ts(['switchover', '--local', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
+    expect((await run('switchover', '--local', '--monitor', '127.0.0.1:1')).exitCode).to.equal(3);
     expect(bed.supervisor.requests).to.deep.equal([]);
-    expect((await ts(['switchover', '--local', ...asked])).exitCode).to.equal(0);
+    expect((await run('switchover', '--local')).exitCode).to.equal(0);
     expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['failover']);
     bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_REPLICA', text: 'no replica' });
-    const refused = await ts(['switchover', '--local', ...asked]);
+    const refused = await run('switchover', '--local');
     expect([refused.exitCode, refused.stderr]).to.deep.equal([
       1,
       'telemetry: switchover failed: no replica [E_NO_REPLICA]\n',
@@ -107,7 +98,9 @@ describe('ts switchover and ts failover', () => {
     it(`changes nothing with --dry-run, and reports what would happen: ${command}`, async () => {
       const interruptMessage: string[] = [];
       const setInterruptMessage = (text: string): void => void interruptMessage.push(text);
-      const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setInterruptMessage });
+      const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', '--monitor', bed.address], {
+        setInterruptMessage,
+      });
       expect(exitCode).to.equal(0);
       expect(stdout).to.match(SWITCHOVER_TEXT);
       expect([bed.supervisor.requests, interruptMessage]).to.deep.equal([[], []]);
@@ -117,13 +110,13 @@ describe('ts switchover and ts failover', () => {
   it('--force shows what may be lost, and promotes only with --yes', async () => {
     const loss = { master: S(6), data: 'unknown', missingBytes: null, others: [] } as const;
     bed.supervisor.preview = () => ({ kind: 'forcedPromotion', former: S(5), ...loss });
-    const force = (...more: string[]) => ts(['failover', '10.0.0.6', '--force', ...more, ...asked]);
+    const force = (...more: string[]) => run('failover', '10.0.0.6', '--force', ...more);
     const unconfirmed = await force();
     expect(unconfirmed.exitCode).to.equal(64);
     expect(unconfirmed.stderr).to.match(/data of unknown age[^]*--yes/);
     const dryRun: unknown = JSON.parse((await force('--dry-run', '--yes', '--json')).stdout);
     expect(dryRun).to.nested.include({ done: false, 'preview.data': 'unknown' });
-    expect((await ts(['failover', '--force', '--yes', ...asked])).exitCode).to.equal(64);
+    expect((await run('failover', '--force', '--yes')).exitCode).to.equal(64);
     expect(bed.supervisor.requests).to.deep.equal([]);
     expect((await force('--yes')).exitCode).to.equal(0);
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'force', server: S(6) } }]);
@@ -131,15 +124,14 @@ describe('ts switchover and ts failover', () => {
 
   it('exits with the same code under --dry-run as the real command would', async () => {
     bed.supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'onlyServer', server: S(5) } });
-    const { exitCode, stderr } = await ts(['failover', '--dry-run', ...asked]);
+    const { exitCode, stderr } = await run('failover', '--dry-run');
     expect([exitCode, stderr]).to.deep.equal([1, 'ts: 10.0.0.5:6379 is the only server of the group [E_NO_REPLICA]\n']);
   });
 
   it('--at does not wait if the user may not make changes', async () => {
-    await bed.server.close();
-    bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
+    await bed.restart({ secret: 'a secret that this user cannot read' });
     bed.supervisor.preview = (_group, change) => previewOf(Lab.healthy({ self: 5 }).state, change);
-    const { stderr } = await ts(['switchover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
+    const { stderr } = await run('switchover', '--at', '03:00');
     expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('Waiting until');
   });
 
@@ -148,12 +140,12 @@ describe('ts switchover and ts failover', () => {
     let output = '';
     const stderr = { write: (text: string) => (output += text), columns: 80 };
     const at = new Date(Date.now() + 90_000).toISOString();
-    const run = ts(['switchover', '--at', at, ...asked], { timers, stderr });
+    const waiting = ts(['switchover', '--at', at, '--monitor', bed.address], { timers, stderr });
     await waitFor('the countdown', () => output.includes('left'));
     expect(output).to.match(/^Waiting until [^]*\r1m:\d\ds left/);
     expect(bed.supervisor.requests).to.deep.equal([]);
     timers.advance(100_000);
-    const { exitCode, stdout } = await run;
+    const { exitCode, stdout } = await waiting;
     expect(exitCode).to.equal(0);
     expect(stdout).to.match(SWITCHOVER_TEXT);
     expect(bed.supervisor.requests).to.have.length(1);

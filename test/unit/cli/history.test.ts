@@ -3,19 +3,16 @@ import type { EventDocument } from '../../../src/api/event.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { entry } from '../events/history/entries.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 describe('ts history --follow', () => {
-  let bed: HttpBed;
+  const { bed } = useMonitor();
   let events: readonly EventDocument[];
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
+  beforeEach(() => {
     bed.supervisor.events = () => events;
   });
-
-  afterEach(() => bed.server.close());
 
   /** Events with the texts `1`, `2` and so on. */
   const until = (last: number) =>
@@ -32,7 +29,7 @@ describe('ts history --follow', () => {
       events = until(next);
       return systemTimers.after(0, run);
     };
-    const asked = ['history', '--follow', '--json', '--last', last, '--monitor', `127.0.0.1:${bed.server.port}`];
+    const asked = ['history', '--follow', '--json', '--last', last, '--monitor', bed.address];
     const { stdout } = await ts(asked, { timers: { ...systemTimers, after } });
     return stdout
       .split('\n')
@@ -58,18 +55,12 @@ describe('ts history --follow', () => {
 });
 
 describe('ts history --all', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
-
-  const ask = (...words: readonly string[]) => ts([...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
+  const { bed, run } = useMonitor();
 
   it('shows milliseconds, because failover steps occur in quick succession', async () => {
     const { event } = entry(5, 1, { text: 'It happened.' });
     bed.supervisor.events = () => [{ ...event, at: '2027-01-15T08:00:00.042Z' }];
-    expect((await ask('history', '--all')).stdout).to.match(
+    expect((await run('history', '--all')).stdout).to.match(
       /^2027-01-1\d \d\d:\d\d:00\.042 {2}\S+ {2}It happened\.\n$/,
     );
   });
@@ -77,7 +68,7 @@ describe('ts history --all', () => {
   for (const last of ['0', '1000000', '1.5', 'all']) {
     it(`and ts history refuse --last ${last}, and state the valid range`, async () => {
       for (const command of [['history', '--all'], ['history']]) {
-        const { exitCode, stderr } = await ask(...command, '--last', last);
+        const { exitCode, stderr } = await run(...command, '--last', last);
         expect(exitCode).to.equal(64);
         expect(stderr).to.match(/^ts: --last must be an integer from 1 to 999999, not /);
       }

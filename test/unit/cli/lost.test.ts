@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type ServerId } from '../../../sentinel/index.js';
-import { createHttpServer, type HttpServer } from '../../../src/ports/http/server.js';
-import { systemTimers } from '../../../src/platform/timers.js';
 import type { Manifest } from '../../../src/host/lost-and-found/manifest.js';
-import { createReception } from '../../kit/monitor/reception.js';
 import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import type { HttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
+import { useHttpBed } from '../ports/http/use-http-bed.js';
+import { manifestOf } from '../host/lost-and-found/sample-manifest.js';
 
 const HOSTS = ['127.0.81.1', '127.0.81.2'] as const;
 
@@ -17,33 +17,21 @@ interface LostState {
 }
 
 describe('ts lost', () => {
-  let servers: HttpServer[];
+  const bed = useHttpBed({ host: HOSTS[0] });
+  let second: HttpBed;
   let lostStates: [LostState, LostState];
-  let port: number;
 
   beforeEach(async () => {
     lostStates = [
-      { entries: [manifestOf('20270115T080000000Z-10.0.0.5-6379', '2027-01-15T08:00:00.000Z')], heldBack: null },
-      { entries: [manifestOf('20270116T080000000Z-10.0.0.6-6379', '2027-01-16T08:00:00.000Z')], heldBack: null },
+      { entries: [entryOf('20270115T080000000Z-10.0.0.5-6379', '2027-01-15T08:00:00.000Z')], heldBack: null },
+      { entries: [entryOf('20270116T080000000Z-10.0.0.6-6379', '2027-01-16T08:00:00.000Z')], heldBack: null },
     ];
-    port = 0;
-    servers = [];
-    for (const [place, host] of HOSTS.entries()) {
-      const server = createHttpServer({
-        ...SURROUNDINGS,
-        ...createReception(),
-        supervisor: supervisorOf(host, lostStates[place as 0 | 1]),
-        host,
-        port,
-      });
-      await server.listen();
-      port = server.port;
-      servers.push(server);
-    }
+    second = await bed.startOther({ host: HOSTS[1], port: bed.server.port });
+    Object.assign(bed.supervisor, supervisorOf(HOSTS[0], lostStates[0]));
+    Object.assign(second.supervisor, supervisorOf(HOSTS[1], lostStates[1]));
   });
-  afterEach(() => Promise.all(servers.map((server) => server.close())));
 
-  const run = (...words: readonly string[]) => ts(['lost', ...words, '--monitor', `${HOSTS[0]}:${port}`]);
+  const run = (...words: readonly string[]) => ts(['lost', ...words, '--monitor', bed.address]);
 
   it('list shows the diverged writes of all monitors, newest first', async () => {
     const { exitCode, stdout } = await run('list');
@@ -59,7 +47,7 @@ Id                                 On Host     Lost Writes                 Size 
   });
 
   it('list names the monitors that did not respond, because they may have more diverged writes', async () => {
-    await servers[1]?.close();
+    await second.server.close();
     const { exitCode, stdout, stderr } = await run('list');
     expect({ exitCode, stderr }).to.deep.equal({
       exitCode: 1,
@@ -91,7 +79,7 @@ Id                                 On Host     Lost Writes                 Size 
           'ts: no reachable monitor has diverged writes with ID "nothing" [E_NO_DIVERGED_WRITES]\nSee ts lost list.\n',
       });
     }
-    await servers[1]?.close();
+    await second.server.close();
     expect((await run('show', 'nothing')).stderr).to.contain('No response from 127.0.81.2.');
   });
 
@@ -143,13 +131,6 @@ Id                                 On Host     Lost Writes                 Size 
   });
 });
 
-const SURROUNDINGS = {
-  secrets: () => [],
-  timers: systemTimers,
-  metrics: { text: async () => '', contentType: 'text/plain' },
-  log: { error: () => undefined },
-};
-
 function supervisorOf(host: string, lostState: LostState) {
   const snapshot = sampleSnapshot({
     monitors: HOSTS.map((each) => sampleMonitor({ monitor: monitorId(`${each}:26379`), isSelf: each === host })),
@@ -173,21 +154,15 @@ function supervisorOf(host: string, lostState: LostState) {
   });
 }
 
-function manifestOf(id: string, takenAt: string): Manifest {
+function entryOf(id: string, takenAt: string): Manifest {
   const position = { lineage: 'a', offset: 3151, parent: null };
-  return {
-    format: 1,
-    id,
-    group: 'telemetry',
-    server: '10.0.0.5:6379',
-    saved_by: '10.0.0.5:26379',
+  return manifestOf(id, {
     taken_at: takenAt,
-    expires_at: '2027-02-14T08:00:00.000Z',
     position,
     master: { server: '10.0.0.6:6379', position: { ...position, parent: { lineage: 'a', fork_offset: 1000 } } },
     fork: { lineage: 'a', offset: 1000 },
     lost: { bytes: 2151, writes: 37, seconds: 3 },
     files: [{ name: 'dump.rdb', bytes: 41_000, sha256: 'f00' }],
     remarks: ['something'],
-  };
+  });
 }

@@ -1,6 +1,4 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { COMMANDS, SECTIONS } from '../../../src/cli/sections.js';
 import {
@@ -13,6 +11,7 @@ import {
 import { checkConfig } from '../../../src/cli/commands/host/check-config.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { ts } from './ts-bed.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const ROOT = new URL('../../../', import.meta.url);
 
@@ -118,14 +117,10 @@ Options: ts help add server
   });
 
   describe('check config', () => {
-    let directory: string;
-    beforeEach(() => {
-      directory = mkdtempSync(join(tmpdir(), 'ts config '));
-    });
-    afterEach(() => rmSync(directory, { recursive: true }));
+    const at = useTempDirectory('ts config ');
 
     it('accepts a correct file', async () => {
-      const file = join(directory, 'quorate.yaml');
+      const file = at('quorate.yaml');
       writeFileSync(
         file,
         'monitor: { address: 10.0.0.5 }\ngroups: [{ name: telemetry, engine: redis, servers: [10.0.0.5:6379] }]\n',
@@ -138,7 +133,7 @@ Options: ts help add server
     });
 
     it('names every error in a file, and exits with 64', async () => {
-      const file = join(directory, 'quorate.yaml');
+      const file = at('quorate.yaml');
       writeFileSync(
         file,
         'monitor: { address: 10.0.5 }\ngroups: [{ name: telemetry, servers: [10.0.0.5], down_afer: 5s }]\n',
@@ -152,21 +147,21 @@ Options: ts help add server
     });
 
     it('requires the name of a file', async () => {
-      const { exitCode, stderr } = await ts(['check', 'config', join(directory, 'none')]);
+      const { exitCode, stderr } = await ts(['check', 'config', at('none')]);
       expect(exitCode).to.equal(64);
       expect(stderr).to.match(/\nSpecify the file, for example: ts check config \/etc\/quorate\/quorate\.yaml\n$/);
     });
 
     for (const closed of ['quorate.yaml', 'secret']) {
       it(`asks to be run as root when this user may not read ${closed}`, async () => {
-        const file = join(directory, 'quorate.yaml');
+        const file = at('quorate.yaml');
         writeFileSync(
           file,
           'monitor: { address: 10.0.0.5, secret_file: secret }\ngroups: [{ name: t, engine: redis, servers: [10.0.0.5] }]\n',
         );
-        writeFileSync(join(directory, 'secret'), 'sixteen characters and more');
-        chmodSync(directory, 0o755);
-        chmodSync(join(directory, closed), 0);
+        writeFileSync(at('secret'), 'sixteen characters and more');
+        chmodSync(at(), 0o755);
+        chmodSync(at(closed), 0);
         const io = { stdout: process.stdout, stderr: process.stderr, env: {} };
         // The command is already loaded, because the user `nobody` may be unable to read the source.
         const refusal = await asNobody(() =>

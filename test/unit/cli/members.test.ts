@@ -1,22 +1,18 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleSnapshot, sampleServer } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 const S8 = serverId('10.0.0.8:6379');
 const FORMER = { monitor: monitorId('10.0.0.7:26379'), server: serverId('10.0.0.7:6379'), atUnixMs: 1_767_225_600_000 };
 
 describe('ts', () => {
-  let bed: HttpBed;
-  let at: readonly string[];
+  const { bed, run } = useMonitor();
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
-    at = ['--monitor', `127.0.0.1:${bed.server.port}`];
+  beforeEach(() => {
     bed.supervisor.answer = { isDone: true, text: 'done so' };
   });
-  afterEach(() => bed.server.close());
 
   const kinds = () => bed.supervisor.requests.map(({ change }) => change.kind);
   /** Adds server 8 to the group, with this status. It replaces no other server. */
@@ -32,8 +28,8 @@ describe('ts', () => {
     [['remove', 'host', '10.0.0.7'], 'remove'],
   ] as const) {
     it(`changes the members with ${words.join(' ')}, and prints what was done, as JSON if requested`, async () => {
-      expect(await ts([...words, ...at])).to.deep.equal({ exitCode: 0, stdout: 'done so\n', stderr: '' });
-      const { stdout } = await ts([...words, '--json', ...at]);
+      expect(await run(...words)).to.deep.equal({ exitCode: 0, stdout: 'done so\n', stderr: '' });
+      const { stdout } = await run(...words, '--json');
       expect(JSON.parse(stdout)).to.deep.equal({ done: true, text: 'done so' });
       expect(kinds()).to.deep.equal([kind, kind]);
     });
@@ -45,7 +41,7 @@ describe('ts', () => {
       const described = cluster.describe();
       bed.supervisor.snapshots = names.map((group) => sampleSnapshot({ group }));
       cluster.describe = () => ({ ...described, configuration: { groups: [], hosts: ['10.0.0.9:26379'] } });
-      const { exitCode, stdout } = await ts(['remove', 'host', '10.0.0.9', ...at]);
+      const { exitCode, stdout } = await run('remove', 'host', '10.0.0.9');
       expect([exitCode, kinds()]).to.deep.equal([0, []]);
       expect(stdout).to.include('The cluster has its hosts.');
       expect(bed.supervisor.clusterRequests).to.deep.equal([{ kind: 'remove', monitor: '10.0.0.9:26379' }]);
@@ -53,13 +49,13 @@ describe('ts', () => {
   }
 
   it('refuses an invalid host name', async () => {
-    expect((await ts(['add', 'host', 'ts 04', ...at])).stderr).to.include('E_HOST_NAME');
+    expect((await run('add', 'host', 'ts 04')).stderr).to.include('E_HOST_NAME');
     expect(kinds()).to.deep.equal([]);
   });
 
   it('replace host adds the new host at the same rank, and removes the old one once the new one has synced', async () => {
     withServer8('ok');
-    const { exitCode, stdout } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at]);
+    const { exitCode, stdout } = await run('replace', 'host', '10.0.0.7', '10.0.0.8');
     expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
     const [added, removed] = bed.supervisor.requests.map(({ change }) => change);
     expect(added).to.include({ kind: 'add', server: S8, before: '10.0.0.7:6379' });
@@ -68,7 +64,7 @@ describe('ts', () => {
 
   it('replace host removes nothing until the new host has synced', async () => {
     withServer8('syncing');
-    const { exitCode, stderr } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', '--timeout', '0', ...at]);
+    const { exitCode, stderr } = await run('replace', 'host', '10.0.0.7', '10.0.0.8', '--timeout', '0');
     expect([exitCode, stderr]).to.satisfy(([code, text]: [number, string]) => code === 3 && text.includes('syncing'));
     expect(kinds()).to.deep.equal(['add']);
   });
@@ -81,7 +77,7 @@ describe('ts', () => {
     ['one host', ['10.0.0.7'], "missing required argument 'new'"],
   ] as const) {
     it(`refuses to replace ${what}`, async () => {
-      const { stderr } = await ts(['replace', 'host', ...hosts, ...at]);
+      const { stderr } = await run('replace', 'host', ...hosts);
       expect(stderr).to.include(text);
       expect(kinds()).to.deep.equal([]);
     });
@@ -99,17 +95,16 @@ describe('ts', () => {
         former: [FORMER],
       },
     ];
-    expect((await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at])).exitCode).to.equal(0);
+    expect((await run('replace', 'host', '10.0.0.7', '10.0.0.8')).exitCode).to.equal(0);
     expect(kinds()).to.deep.equal(['remove']);
   });
 
   it('tries the next monitor when one is not a member', async () => {
-    const other = await startHttpBed({ host: '127.0.0.2' });
+    const other = await bed.startOther({ host: '127.0.0.2' });
     other.supervisor.answer = { isDone: false, code: 'E_NOT_MEMBER', text: 'not one of us' };
-    const outside = ['--monitor', `127.0.0.2:${other.server.port}`];
-    const { exitCode, stdout } = await ts(['remove', 'host', '10.0.0.7', ...outside, ...at]);
+    const outside = ['--monitor', other.address];
+    const { exitCode, stdout } = await run('remove', 'host', '10.0.0.7', ...outside);
     const alone = await ts(['remove', 'host', '10.0.0.7', ...outside]);
-    await other.server.close();
     expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
     expect([alone.exitCode, alone.stderr]).to.deep.equal([1, 'ts: not one of us [E_NOT_MEMBER]\n']);
   });
@@ -118,7 +113,7 @@ describe('ts', () => {
     const servers = sampleSnapshot().servers.slice(0, 2);
     const order = servers.map(({ server }) => server);
     bed.supervisor.snapshots = [sampleSnapshot({ order, servers, former: [FORMER] })];
-    const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.7', ...at]);
+    const { exitCode, stderr } = await run('show', 'server', '10.0.0.7');
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
       'ts: 10.0.0.7 was removed from telemetry at 2026-01-01T00:00:00.000Z [E_UNKNOWN_SERVER]\nTo add it again: ts add host 10.0.0.7\n',

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseMonitorAddress } from '../../../src/cli/client/monitor-address.js';
-import type { Timers } from '../../../src/platform/timers.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
+import { useHttpBed } from '../ports/http/use-http-bed.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
 
 interface Stub {
   readonly port: number;
@@ -35,35 +34,9 @@ async function startStub(onConnection: (socket: Socket) => void): Promise<Stub> 
   };
 }
 
-/** Timers whose time passes only when the test advances it. */
-function createHandTimers() {
-  const pending = new Set<{ readonly ms: number; readonly run: () => void }>();
-  const timers: Timers = {
-    nowMs: () => 0,
-    after: (ms, run) => {
-      const entry = { ms, run };
-      pending.add(entry);
-      return () => pending.delete(entry);
-    },
-  };
-  return { timers, pending, fire: () => pending.forEach(({ run }) => run()) };
-}
-
 describe('the monitors that ts queries', () => {
-  let bed: HttpBed;
-  let good: string;
-  let directory: string;
-
-  beforeEach(async () => {
-    bed = await startHttpBed();
-    good = `127.0.0.1:${bed.server.port}`;
-    directory = mkdtempSync(join(tmpdir(), 'ts monitors '));
-  });
-
-  afterEach(async () => {
-    await bed.server.close();
-    rmSync(directory, { recursive: true });
-  });
+  const bed = useHttpBed();
+  const at = useTempDirectory('ts monitors ');
 
   const show = ['show', 'server'];
 
@@ -93,26 +66,26 @@ describe('the monitors that ts queries', () => {
   });
 
   it('have 2 s to respond; then the next one is tried', async () => {
-    const hand = createHandTimers();
-    const silent = await startStub((socket) => socket.once('data', () => hand.fire()));
-    const { exitCode } = await ts([...show, '--monitor', `127.0.0.1:${silent.port}`, '--monitor', good], {
-      timers: hand.timers,
+    const timers = createManualTimers();
+    const silent = await startStub((socket) => socket.once('data', () => timers.advance(2000)));
+    const { exitCode } = await ts([...show, '--monitor', `127.0.0.1:${silent.port}`, '--monitor', bed.address], {
+      timers,
     });
-    expect([exitCode, silent.connections, hand.pending.size]).to.deep.equal([0, 1, 0]);
+    expect([exitCode, silent.connections, timers.waiting().length]).to.deep.equal([0, 1, 0]);
     await silent.close();
   });
 
   it('are not sent a change that another monitor may already have applied', async () => {
-    const hand = createHandTimers();
+    const timers = createManualTimers();
     const limits: number[] = [];
     const silent = await startStub((socket) => {
       socket.once('data', () => {
-        limits.push(...[...hand.pending].map(({ ms }) => ms));
-        hand.fire();
+        limits.push(...timers.waiting());
+        timers.advance(60_000);
       });
     });
-    const command = ['failover', '--group', 'telemetry', '--monitor', `127.0.0.1:${silent.port}`, '--monitor', good];
-    const { exitCode, stderr } = await ts(command, { timers: hand.timers });
+    const monitors = ['--monitor', `127.0.0.1:${silent.port}`, '--monitor', bed.address];
+    const { exitCode, stderr } = await ts(['failover', '--group', 'telemetry', ...monitors], { timers });
     expect(exitCode).to.equal(3);
     expect(stderr).to.equal(
       'ts: the request was sent, but its outcome is unknown: no response within 60s [E_TIMEOUT]\n' +
@@ -123,24 +96,24 @@ describe('the monitors that ts queries', () => {
   });
 
   it('are sent a change if the previous monitor was unreachable', async () => {
-    const command = ['failover', '--group', 'telemetry', '--monitor', '127.0.0.1:1', '--monitor', good];
+    const command = ['failover', '--group', 'telemetry', '--monitor', '127.0.0.1:1', '--monitor', bed.address];
     expect((await ts(command)).exitCode).to.equal(0);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
   it('come from QUORATE_MONITOR, a comma-separated list', async () => {
-    expect((await ts(show, { env: { QUORATE_MONITOR: `127.0.0.1:1, ${good},` } })).exitCode).to.equal(0);
+    expect((await ts(show, { env: { QUORATE_MONITOR: `127.0.0.1:1, ${bed.address},` } })).exitCode).to.equal(0);
   });
 
   it('come from the configuration of this host: first the local monitor, then the peers', async () => {
-    const configFile = join(directory, 'quorate.yaml');
+    const configFile = at('quorate.yaml');
     const peers = `peers: ['127.0.0.1:26379', 7]`;
     writeFileSync(configFile, `monitor: { address: 127.0.0.9, http_port: ${bed.server.port}, ${peers} }\n`);
     expect((await ts(show, { configFile })).exitCode).to.equal(0);
   });
 
   it('come from the command line, then from the environment, then from the configuration', async () => {
-    const configFile = join(directory, 'quorate.yaml');
+    const configFile = at('quorate.yaml');
     writeFileSync(configFile, 'monitor: { address: 127.0.0.1, http_port: 3 }\n');
     const env = { QUORATE_MONITOR: '127.0.0.1:2' };
     expect((await ts([...show, '--monitor', '127.0.0.1:1'], { env, configFile })).stderr).to.include('127.0.0.1:1 ');
@@ -150,7 +123,7 @@ describe('the monitors that ts queries', () => {
 
   for (const content of ['', '[]', 'monitor: 7', 'monitor: { address: 7, peers: 7 }']) {
     it(`default to the local monitor when the configuration contains only "${content}"`, async () => {
-      const configFile = join(directory, 'quorate.yaml');
+      const configFile = at('quorate.yaml');
       writeFileSync(configFile, content);
       const { stderr } = await ts([...show, '--config', configFile], { env: { QUORATE_MONITOR: '' } });
       expect(stderr).to.satisfy((text: string) => text === '' || text.includes('127.0.0.1:8379'));
@@ -158,12 +131,12 @@ describe('the monitors that ts queries', () => {
   }
 
   it('cannot be read from a configuration that is broken or missing', async () => {
-    const broken = join(directory, 'broken.yaml');
+    const broken = at('broken.yaml');
     writeFileSync(broken, 'monitor: [');
     const { exitCode, stderr } = await ts(show, { configFile: broken });
     expect(exitCode).to.equal(64);
     expect(stderr).to.include(`${broken} is not a valid configuration`).and.to.include('ts check config');
-    expect((await ts([...show, '--config', join(directory, 'missing.yaml')])).exitCode).to.equal(64);
+    expect((await ts([...show, '--config', at('missing.yaml')])).exitCode).to.equal(64);
   });
 
   for (const [text, host, port] of [

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { ChannelDocument, ChannelTest } from '../../../src/api/notifications.js';
 import type { EventDocument } from '../../../src/api/event.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 const MAIL: ChannelDocument = {
   channel: 'mail ops@example.org',
@@ -20,22 +19,18 @@ const PROGRAM: ChannelDocument = {
 };
 
 describe('notification receivers', () => {
-  let bed: HttpBed;
+  const { bed, run } = useMonitor();
   let channels: readonly ChannelDocument[] = [];
   let tests: readonly ChannelTest[] = [];
   const samples: EventDocument[] = [];
-  beforeEach(async () => {
+  beforeEach(() => {
     samples.length = 0;
-    bed = await startHttpBed();
     bed.supervisor.notifications = () => channels;
     bed.supervisor.testNotifications = async (sample) => {
       samples.push(sample);
       return tests;
     };
   });
-  afterEach(() => bed.server.close());
-
-  const run = (...words: readonly string[]) => ts([...words, '--monitor', `${bed.host}:${bed.server.port}`]);
 
   it('are shown with their pending events and their sender', async () => {
     channels = [MAIL];
@@ -94,8 +89,7 @@ describe('notification receivers', () => {
   });
 
   it('receive no test notification from an unauthenticated client', async () => {
-    await bed.server.close();
-    bed = await startHttpBed({ secret: 'sixteen characters and more' });
+    await bed.restart({ secret: 'sixteen characters and more' });
     expect((await run('check', 'notifications')).stderr).to.contain('[E_UNAUTHORIZED]');
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
+import { useHttpBed } from '../ports/http/use-http-bed.js';
 
 const NOT_JOINED = `10.0.0.10 has not joined the cluster; nothing was changed [E_UNKNOWN_SERVER]
 Run ts invite on a member, and the command that it prints on 10.0.0.10. Then repeat your command.
@@ -18,21 +18,19 @@ const REFUSED: readonly (readonly [what: string, list: string, text: string])[] 
 ];
 
 describe('ts add server with other servers than the group has', () => {
-  let bed: HttpBed;
+  const bed = useHttpBed();
 
-  beforeEach(async () => {
-    bed = await startHttpBed();
+  beforeEach(() => {
     const { supervisor } = bed;
     const described = supervisor.cluster.describe();
     const hosts = [5, 6, 7, 8, 9].map((n) => `10.0.0.${n}:26379`);
     supervisor.cluster.describe = () => ({ ...described, configuration: { groups: [], hosts } });
     supervisor.answer = { isDone: false, code: 'E_MISSING_SERVER', text: 'a refusal' };
   });
-  afterEach(() => bed.server.close());
 
   const run = (list: string, ...options: string[]) => {
     const addresses = list.split(' ').map((n) => `10.0.0.${n}`);
-    return ts(['add', 'server', ...addresses, ...options, '--monitor', `127.0.0.1:${bed.server.port}`]);
+    return ts(['add', 'server', ...addresses, ...options, '--monitor', bed.address]);
   };
   const memberChanges = () => bed.supervisor.requests.filter(({ change }) => change.kind !== 'order');
 
@@ -102,14 +100,13 @@ describe('ts add server with other servers than the group has', () => {
   });
 
   it('asks a member when it runs on a host that has only its own configuration', async () => {
-    const newcomer = await startHttpBed({ host: '127.0.0.2' });
+    const newcomer = await bed.startOther({ host: '127.0.0.2' });
     const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.10:6379'].map(serverId);
     newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
     newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are reachable' };
-    const outside = ['--monitor', `127.0.0.2:${newcomer.server.port}`];
+    const outside = ['--monitor', newcomer.address];
     const { stderr } = await run('5 6 10', ...outside);
     const alone = await ts(['add', 'server', ...order, ...outside]);
-    await newcomer.server.close();
     expect(stderr).to.equal(`ts: ${NOT_JOINED}\n`);
     expect(alone.stderr).to.equal('ts: 0 of 4 monitors are reachable [E_NO_QUORUM]\n');
   });

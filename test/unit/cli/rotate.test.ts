@@ -1,24 +1,21 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { beginRotation } from '../../../src/store/keyring.js';
 import { ts } from './ts-bed.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 describe('ts rotate', () => {
-  let dir = '';
-  const put = (name: string, text: string) => writeFileSync(join(dir, name), text, { mode: 0o600 });
-  const run = (...words: string[]) => ts(['rotate', ...words], { configFile: join(dir, 'quorate.yaml') });
+  const at = useTempDirectory();
+  const put = (name: string, text: string) => writeFileSync(at(name), text, { mode: 0o600 });
+  const run = (...words: string[]) => ts(['rotate', ...words], { configFile: at('quorate.yaml') });
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-rotate-'));
     const groups = ['a', 'b'].map(
       (name, place) => `{ name: ${name}, servers: ['127.0.0.1:${6379 + place}'], auth: { password_file: password } }`,
     );
-    put('quorate.yaml', `monitor: { address: 127.0.0.1, data_dir: ${dir} }\ngroups: [${groups.join(', ')}]\n`);
+    put('quorate.yaml', `monitor: { address: 127.0.0.1, data_dir: ${at()} }\ngroups: [${groups.join(', ')}]\n`);
     put('password', 'old\n');
   });
-  afterEach(() => rmSync(dir, { recursive: true }));
 
   it('saves a file that two groups share only when both have the same password', async () => {
     const entries = ['a', 'b'].map((group) => ({
@@ -27,10 +24,10 @@ describe('ts rotate', () => {
     }));
     put('keyring.json', JSON.stringify(entries.slice(1)));
     expect((await run('save')).stderr).to.include('for several credentials, which now differ');
-    expect(readFileSync(join(dir, 'password'), 'utf8')).to.equal('old\n');
+    expect(readFileSync(at('password'), 'utf8')).to.equal('old\n');
     put('keyring.json', JSON.stringify(entries));
     expect((await run('save')).exitCode).to.equal(0);
-    expect(readFileSync(join(dir, 'password'), 'utf8')).to.equal('new\n');
+    expect(readFileSync(at('password'), 'utf8')).to.equal('new\n');
   });
 
   it('reports a damaged keyring', async () => {
@@ -39,8 +36,8 @@ describe('ts rotate', () => {
   });
 
   it('sends no value that is invalid, or that it cannot seal with the cluster secret', async () => {
-    expect((await run('secret', '--secret-file', join(dir, 'password'))).stderr).to.include('16 to 512 printable');
+    expect((await run('secret', '--secret-file', at('password'))).stderr).to.include('16 to 512 printable');
     put('long', 'a secret that is long enough');
-    expect((await run('secret', '--secret-file', join(dir, 'long'))).stderr).to.include('only with the cluster secret');
+    expect((await run('secret', '--secret-file', at('long'))).stderr).to.include('only with the cluster secret');
   });
 });

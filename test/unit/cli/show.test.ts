@@ -1,24 +1,16 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 describe('ts show', () => {
-  let bed: HttpBed;
-  let at: readonly string[];
-
-  beforeEach(async () => {
-    bed = await startHttpBed();
-    at = ['--monitor', `127.0.0.1:${bed.server.port}`];
-  });
-
-  afterEach(() => bed.server.close());
+  const { bed, run } = useMonitor();
 
   const billing = sampleSnapshot({ group: 'billing', order: [serverId('10.0.1.5:6379')], hasQuorum: false });
 
   it('server prints the table', async () => {
-    const { exitCode, stdout, stderr } = await ts(['show', 'server', ...at]);
+    const { exitCode, stdout, stderr } = await run('show', 'server');
     expect(`\n${stdout}`).to.equal(`
 Server    Role     Master    Replicas            Status    Last Changed
 --------  -------  --------  ------------------  --------  --------------
@@ -30,7 +22,7 @@ Server    Role     Master    Replicas            Status    Last Changed
   });
 
   it('server --wide also shows the replication lag', async () => {
-    const { stdout } = await ts(['show', 'server', '--wide', ...at]);
+    const { stdout } = await run('show', 'server', '--wide');
     expect(`\n${stdout}`).to.equal(`
 Server    Role     Master    Replicas            Status    Last Changed    Lag
 --------  -------  --------  ------------------  --------  --------------  -----
@@ -47,26 +39,26 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
   ] as const) {
     it(`server exits with ${expected} when the group is ${state}`, async () => {
       bed.supervisor.snapshots = [sampleSnapshot(changes)];
-      expect((await ts(['show', 'server', ...at])).exitCode).to.equal(expected);
+      expect((await run('show', 'server')).exitCode).to.equal(expected);
     });
   }
 
   it('server prints every group, and exits with the code of the worst one', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), billing];
-    const { exitCode, stdout } = await ts([...at, 'show', 'server']);
+    const { exitCode, stdout } = await ts(['--monitor', bed.address, 'show', 'server']);
     expect(stdout).to.match(/^Group: telemetry\n[^]*\n\nGroup: billing\n/);
     expect(exitCode).to.equal(2);
   });
 
   it('server --group prints only that group, without its name', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), billing];
-    const { exitCode, stdout } = await ts(['show', 'server', '--group', 'telemetry', ...at]);
+    const { exitCode, stdout } = await run('show', 'server', '--group', 'telemetry');
     expect(stdout).to.match(/^Server /);
     expect(exitCode).to.equal(0);
   });
 
   it('server of an unknown group names the groups', async () => {
-    const { exitCode, stderr } = await ts(['show', 'server', '--group', 'nope', ...at]);
+    const { exitCode, stderr } = await run('show', 'server', '--group', 'nope');
     expect([exitCode, stderr]).to.deep.equal([
       64,
       'ts: there is no group "nope" [E_UNKNOWN_GROUP]\nThe groups are telemetry.\n',
@@ -74,7 +66,7 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
   });
 
   it('server --json prints the groups exactly as the monitor sends them', async () => {
-    const { stdout } = await ts(['show', 'server', '--json', ...at]);
+    const { stdout } = await run('show', 'server', '--json');
     expect(JSON.parse(stdout)).to.have.nested.property('groups[0].servers[0].evidence[2].status', 'ok');
   });
 
@@ -94,7 +86,7 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
       views,
     });
     bed.supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer(), server] })];
-    const { exitCode, stdout } = await ts(['show', 'server', '10.0.0.7', ...at]);
+    const { exitCode, stdout } = await run('show', 'server', '10.0.0.7');
     expect(exitCode).to.equal(0);
     expect(`\n${stdout}`).to.equal(`
 Server:         10.0.0.7
@@ -120,12 +112,12 @@ Monitor         Sees    Down    Role     Last answer
   });
 
   it('server ADDRESS --json prints only that server', async () => {
-    const { stdout } = await ts(['show', 'server', '10.0.0.7:6379', '--json', ...at]);
+    const { stdout } = await run('show', 'server', '10.0.0.7:6379', '--json');
     expect(JSON.parse(stdout)).to.have.nested.property('server.server', '10.0.0.7');
   });
 
   it('server of an unknown address names the servers', async () => {
-    const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.9', ...at]);
+    const { exitCode, stderr } = await run('show', 'server', '10.0.0.9');
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
       'ts: 10.0.0.9 is not a known server [E_UNKNOWN_SERVER]\nThe servers are 10.0.0.5, 10.0.0.6, 10.0.0.7.\n',
@@ -134,14 +126,14 @@ Monitor         Sees    Down    Role     Last answer
 
   it('server ADDRESS requires the group if several groups have that address', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
-    const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.5', ...at]);
+    const { exitCode, stderr } = await run('show', 'server', '10.0.0.5');
     expect(exitCode).to.equal(64);
     expect(stderr).to.include('10.0.0.5:6379 of telemetry or 10.0.0.5:6379 of billing').and.to.include('--group');
   });
 
   it('group lists all groups', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), billing];
-    const { exitCode, stdout } = await ts(['show', 'group', ...at]);
+    const { exitCode, stdout } = await run('show', 'group');
     expect(`\n${stdout}`).to.equal(`
 Group      Engine    State      Master    Servers    Monitors    Epoch    Last Changed
 ---------  --------  ---------  --------  ---------  ----------  -------  --------------
@@ -152,10 +144,10 @@ billing    redis     no-quorum  10.0.1.5  1/1        3/3         7        50s
   });
 
   it('group --group shows one group, and refuses an unknown one', async () => {
-    expect(JSON.parse((await ts(['show', 'group', '--group', 'telemetry', '--json', ...at])).stdout))
+    expect(JSON.parse((await run('show', 'group', '--group', 'telemetry', '--json')).stdout))
       .to.have.property('groups')
       .with.length(1);
-    expect((await ts(['show', 'group', '--group', 'nope', ...at])).exitCode).to.equal(64);
+    expect((await run('show', 'group', '--group', 'nope')).exitCode).to.equal(64);
   });
 
   it('monitor shows which monitors are live, and the vote of each', async () => {
@@ -174,7 +166,7 @@ billing    redis     no-quorum  10.0.1.5  1/1        3/3         7        50s
       }),
     ];
     bed.supervisor.snapshots = [sampleSnapshot({ monitors })];
-    const { exitCode, stdout } = await ts(['show', 'monitor', ...at]);
+    const { exitCode, stdout } = await run('show', 'monitor');
     expect(`\n${stdout}`).to.equal(`
 Monitor         Live    Votes                  Promised    Voted For       Last Heard
 --------------  ------  ---------------------  ----------  --------------  ------------
@@ -183,7 +175,7 @@ Monitor         Live    Votes                  Promised    Voted For       Last 
 10.0.0.7:26379  no      -                      -           -               -
 `);
     expect(exitCode).to.equal(1);
-    const { stdout: json } = await ts(['show', 'monitor', '--json', ...at]);
+    const { stdout: json } = await run('show', 'monitor', '--json');
     expect(JSON.parse(json)).to.have.nested.property('groups[0].monitors[1].muted.text', 'the disk is full');
   });
 
@@ -191,7 +183,7 @@ Monitor         Live    Votes                  Promised    Voted For       Last 
     it(`${table} shows a pause`, async () => {
       const paused = { kind: 'paused', untilUnixMs: 1, reason: 'new disks', isMasterDown: false } as const;
       bed.supervisor.snapshots = [sampleSnapshot({ notes: [paused] })];
-      expect((await ts(['show', table, ...at])).stdout).to.include('new disks');
+      expect((await run('show', table)).stdout).to.include('new disks');
     });
   }
 });

@@ -4,19 +4,15 @@ import { renderStatus } from '../../../src/cli/tables/status-table.js';
 import { withLocalTimes } from '../../../src/platform/values/times.js';
 import type { World } from '../../../tools/simulator/world/world.js';
 import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
-import { ask, startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { ask } from '../../kit/monitor/http-bed.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { play, stage } from '../../kit/monitor/scenes.js';
 import { inTimeZone } from '../../kit/time-zone.js';
-import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 describe('ts status', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
-  const status = (...options: string[]) => ts(['status', '--monitor', `127.0.0.1:${bed.server.port}`, ...options]);
+  const { bed, run } = useMonitor();
+  const status = (...options: string[]) => run('status', ...options);
 
   it('lists only the unhealthy groups if there are many, unless --all is given', async () => {
     bed.supervisor.snapshots = Array.from({ length: 200 }, (_, n) =>
@@ -63,10 +59,9 @@ Hosts: db5 (10.0.0.5), db6 (10.0.0.6, unreachable), db7 (10.0.0.7)
   });
 
   it('asks the next monitor if one is starting, and exits with 3 if there is none', async () => {
-    const other = await startHttpBed();
+    const other = await bed.startOther();
     bed.supervisor.snapshot = () => undefined;
-    const [alone, both] = [await status(), await status('--monitor', `127.0.0.1:${other.server.port}`)];
-    await other.server.close();
+    const [alone, both] = [await status(), await status('--monitor', other.address)];
     expect([alone.exitCode, both.exitCode]).to.deep.equal([3, 0]);
     expect(alone.stderr).to.include('this monitor is still starting [E_STARTING]');
   });
@@ -92,9 +87,8 @@ Hosts: db5 (10.0.0.5), db6 (10.0.0.6, unreachable), db7 (10.0.0.7)
   });
 
   it('exits with 3 if no monitor responds', async () => {
-    const monitor = `127.0.0.1:${bed.server.port}`;
     await bed.server.close();
-    expect((await ts(['status', '--monitor', monitor])).exitCode).to.equal(3);
+    expect((await status()).exitCode).to.equal(3);
   });
 
   it('does not let a peer control the terminal', async () => {

@@ -1,26 +1,23 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createToken, lockContent, readChosenToken, unlockContent } from '../../../src/cli/commands/setup/token.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const CONTENT = { config: 'monitor:', authority: { cert: 'c', key: 'k' }, files: [], descriptions: {} };
 
 describe('a token that the operator has chosen', () => {
-  let dir: string;
-  before(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-token-'))));
-  after(() => rmSync(dir, { recursive: true }));
+  const at = useTempDirectory();
 
   function chosen(text: string) {
-    writeFileSync(join(dir, 'token'), text);
-    return readChosenToken(join(dir, 'token'));
+    writeFileSync(at('token'), text);
+    return readChosenToken(at('token'));
   }
 
   it('has at least 32 letters and digits, and names no cluster', () => {
     expect(chosen(`${'aB3d'.repeat(8)}\n`)).to.include({ text: 'aB3d'.repeat(8), clusterId: null });
     for (const text of ['', 'a'.repeat(31), createToken('5f1c09ab').text])
       expect(() => chosen(text)).to.throw(/at least 32 random letters and digits/);
-    expect(() => readChosenToken(join(dir, 'missing'))).to.throw(/missing/);
+    expect(() => readChosenToken(at('missing'))).to.throw(/missing/);
   });
 
   it('encrypts each invitation with another key, and no other token opens them', () => {

@@ -1,16 +1,10 @@
 import { expect } from 'chai';
 import type { UpgradeHost } from '../../../src/api/upgrade.js';
 import { mismatchText } from '../../../src/texts/level-text.js';
-import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 describe('ts upgrade', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
-  const run = (...words: string[]) => ts([...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
+  const { bed, run } = useMonitor();
   const host = (n: number, newest: number): UpgradeHost => ({
     host: `10.0.0.${n}`,
     name: `db${n}`,

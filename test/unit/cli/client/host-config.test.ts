@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { readAddresses, readHostConfig } from '../../../../src/cli/client/host-config.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 describe('the monitor that ts finds in quorate.yaml', () => {
-  let dir: string;
-  before(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-host-config-'))));
-  after(() => rmSync(dir, { recursive: true }));
+  const at = useTempDirectory();
 
   for (const [what, text] of Object.entries({
     'comments and empty lines': 'monitor:\n  address: 10.0.0.5\n\n# a comment\n  http_port: 81\ngroups: []\n',
@@ -17,15 +14,15 @@ describe('the monitor that ts finds in quorate.yaml', () => {
     'a syntax error in the groups': 'monitor:\n  address: 10.0.0.5\n  http_port: 81\ngroups: [\n',
   })) {
     it(`is read from a file with ${what}`, async () => {
-      writeFileSync(join(dir, 'quorate.yaml'), text);
-      expect((await readHostConfig(join(dir, 'quorate.yaml')))?.local).to.deep.equal({ host: '10.0.0.5', port: 81 });
+      writeFileSync(at('quorate.yaml'), text);
+      expect((await readHostConfig(at('quorate.yaml')))?.local).to.deep.equal({ host: '10.0.0.5', port: 81 });
     });
   }
 
   it('supplies the addresses of the other pods', async () => {
-    writeFileSync(join(dir, 'quorate.yaml'), `monitor: { address: a, data_dir: ${dir}, kubernetes: {} }`);
-    writeFileSync(join(dir, 'addresses.json'), JSON.stringify({ a: ['10.0.0.5'], b: ['10.0.0.6'], c: [] }));
-    const addresses = await readAddresses(await readHostConfig(join(dir, 'quorate.yaml')));
+    writeFileSync(at('quorate.yaml'), `monitor: { address: a, data_dir: ${at()}, kubernetes: {} }`);
+    writeFileSync(at('addresses.json'), JSON.stringify({ a: ['10.0.0.5'], b: ['10.0.0.6'], c: [] }));
+    const addresses = await readAddresses(await readHostConfig(at('quorate.yaml')));
     expect(Object.fromEntries(addresses)).to.deep.equal({ a: '127.0.0.1', b: '10.0.0.6' });
   });
 });

@@ -2,9 +2,8 @@ import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../../../../src/cli/tables/virtual-address-table.js';
 import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../../src/api/virtual-addresses.js';
-import { startHttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { ts } from '../ts-bed.js';
+import { useMonitor } from '../use-monitor.js';
 
 const MAC = '02:00:00:00:00:05';
 
@@ -22,6 +21,8 @@ const unaware = (host: string): VirtualAddressesDocument => ({ ...answerOf(host)
 const here = { is_assigned: true, held_seconds: 50, lifetime_seconds: 3 };
 
 describe('the virtual address table', () => {
+  const { bed, run } = useMonitor();
+
   it('has one row per address, with every host that confirms it', () => {
     const views = viewsOf([answerOf('10.0.0.5', here), answerOf('10.0.0.6'), answerOf('10.0.0.7')]);
     expect(views[0]).to.include({ is_ok: true });
@@ -81,24 +82,19 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   });
 
   it('is replaced by a sentence when there is no address, and the exit code is 0', async () => {
-    const bed = await startHttpBed();
     const self = monitorId('127.0.0.1:26379');
     bed.supervisor.snapshots = [sampleSnapshot({ self, monitors: [sampleMonitor({ monitor: self })] })];
-    const monitor = `127.0.0.1:${bed.server.port}`;
-    const result = await ts(['show', 'address', '--monitor', monitor]);
-    const json = await ts(['show', 'address', '--json', '--monitor', monitor]);
-    await bed.server.close();
+    const result = await run('show', 'address');
+    const json = await run('show', 'address', '--json');
     expect(result).to.include({ exitCode: 0, stderr: '' });
     expect(result.stdout).to.match(/^No virtual addresses are configured\. .*virtual_addresses .*\n$/);
     expect([json.exitCode, JSON.parse(json.stdout)]).to.deep.equal([0, { addresses: [] }]);
   });
 
   it('reports that nothing is known when no monitor of the group responds', async () => {
-    const bed = await startHttpBed();
     const self = monitorId('127.0.0.9:26379');
     bed.supervisor.snapshots = [sampleSnapshot({ self, monitors: [sampleMonitor({ monitor: self })] })];
-    const result = await ts(['show', 'address', '--monitor', `127.0.0.1:${bed.server.port}`]);
-    await bed.server.close();
+    const result = await run('show', 'address');
     expect(result).to.include({ exitCode: 3, stdout: '' });
     expect(result.stderr).to.include('no monitor of ').and.include('same http_port');
   });
@@ -110,7 +106,6 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   });
 
   it('queries every monitor of the group', async () => {
-    const bed = await startHttpBed();
     const report = { address: '10.0.0.100/32', interfaceName: 'eth0', isHere: true, heldForMs: 50_900 };
     const rest = { kernelSeconds: 3, seenAt: MAC, problem: null };
     Object.assign(bed.supervisor, { addresses: async () => [{ ...report, ...rest }] });
@@ -118,8 +113,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     const monitors = [sampleMonitor({ monitor: self }), sampleMonitor({ monitor: monitorId('127.0.0.9:26379') })];
     const lease = { isOn: true, localMonitor: self, heldMs: 3000, promises: [] };
     bed.supervisor.snapshots = [sampleSnapshot({ self, monitors, lease })];
-    const result = await ts(['show', 'address', '--json', '--monitor', `127.0.0.1:${bed.server.port}`]);
-    await bed.server.close();
+    const result = await run('show', 'address', '--json');
     expect(result.exitCode).to.equal(1);
     const { addresses } = JSON.parse(result.stdout) as { addresses: object[] };
     expect(addresses[0]).to.deep.include({ should_be_at: '127.0.0.1', is_at: ['127.0.0.1'], held_seconds: 50 });

@@ -1,21 +1,19 @@
 import { expect } from 'chai';
-import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../ts-bed.js';
+import { useHttpBed } from '../../ports/http/use-http-bed.js';
 
 describe('colors in ts', () => {
-  let bed: HttpBed;
-  before(async () => {
-    bed = await startHttpBed();
+  const bed = useHttpBed();
+  beforeEach(() => {
     bed.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
   });
-  after(() => bed.server.close());
 
   /** The standard output of `ts show group`. */
   async function shown(isTTY: boolean, env: Readonly<Record<string, string>>, argv: readonly string[]) {
     let text = '';
     const stdout = { isTTY, write: (part: string) => (text += part) };
-    await ts(['show', 'group', '--monitor', `127.0.0.1:${bed.server.port}`, ...argv], { stdout, env });
+    await ts(['show', 'group', '--monitor', bed.address, ...argv], { stdout, env });
     return text;
   }
 

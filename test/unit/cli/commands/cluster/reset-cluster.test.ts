@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import { monitorId, type GroupSnapshot } from '../../../../../sentinel/index.js';
-import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot, sampleView } from '../../../../kit/monitor/sample-snapshot.js';
 import { M, S } from '../../../../kit/worlds/lab.js';
-import { ts } from '../../ts-bed.js';
+import { useMonitor } from '../../use-monitor.js';
 
 /** The group's snapshot while these monitors and servers are unresponsive. */
 function snapshotWithout(monitors: readonly string[], servers: readonly string[]): GroupSnapshot {
@@ -20,14 +19,9 @@ function snapshotWithout(monitors: readonly string[], servers: readonly string[]
 }
 
 describe('ts reset-cluster', () => {
-  let bed: HttpBed;
-  beforeEach(async () => {
-    bed = await startHttpBed();
-  });
-  afterEach(() => bed.server.close());
+  const { bed, run } = useMonitor();
 
-  const reset = (...words: readonly string[]) =>
-    ts(['reset-cluster', ...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
+  const reset = (...words: readonly string[]) => run('reset-cluster', ...words);
 
   it('removes each host whose monitor and server do not respond, after a confirmation', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];

@@ -1,35 +1,28 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { HostView } from '../../../../../src/host/preflight/host-view.js';
 import { fakeHost, interfaceWith } from '../../../host/preflight/fake-host.js';
 import { makeExpired } from '../../../../kit/certificates.js';
 import { ts } from '../../ts-bed.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 const ADDRESSES = `virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]`;
 
 describe('ts check config, on a host', () => {
-  let dir: string;
-  let file: string;
-
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-check-'));
-    file = join(dir, 'quorate.yaml');
-  });
-  afterEach(() => rmSync(dir, { recursive: true }));
+  const at = useTempDirectory();
+  const file = () => at('quorate.yaml');
 
   function check(change: Partial<HostView>, { more = ADDRESSES, tls = '', words = [] as readonly string[] } = {}) {
-    const text = `monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], data_dir: ${dir}, secret_file: secret${tls} }
+    const text = `monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], data_dir: ${at()}, secret_file: secret${tls} }
 groups:
   - name: telemetry
     engine: redis
     servers: [10.0.0.5, 10.0.0.6]
     ${more}
 `;
-    writeFileSync(file, text);
-    writeFileSync(join(dir, 'secret'), 'sixteen characters and more', { mode: 0o600 });
-    return ts(['check', 'config', file, ...words], { host: fakeHost(change) });
+    writeFileSync(file(), text);
+    writeFileSync(at('secret'), 'sixteen characters and more', { mode: 0o600 });
+    return ts(['check', 'config', file(), ...words], { host: fakeHost(change) });
   }
 
   const RIGHT = 'is valid: monitor 10.0.0.5:26379, groups telemetry (2 servers)\n';
@@ -38,16 +31,16 @@ groups:
   it('reports that a host is ready', async () => {
     expect(await check({})).to.deep.equal({
       exitCode: 0,
-      stdout: `${file} ${RIGHT}this host is ready for 1 virtual address\n`,
+      stdout: `${file()} ${RIGHT}this host is ready for 1 virtual address\n`,
       stderr: '',
     });
   });
 
   it('names each problem of the host with its location in the file, and exits with 1', async () => {
     const { exitCode, stdout, stderr } = await check(down);
-    expect([exitCode, stdout]).to.deep.equal([1, `${file} ${RIGHT}`]);
+    expect([exitCode, stdout]).to.deep.equal([1, `${file()} ${RIGHT}`]);
     expect(stderr.split('\n')).to.deep.equal([
-      `problem: ${file}:6:62  groups[0].virtual_addresses[0].interface: is down on this host (found "eth0"); ip link set eth0 up, and make that permanent`,
+      `problem: ${file()}:6:62  groups[0].virtual_addresses[0].interface: is down on this host (found "eth0"); ip link set eth0 up, and make that permanent`,
       'this host is not ready: 1 problem',
       '',
     ]);
@@ -57,12 +50,12 @@ groups:
     const { exitCode, stdout, stderr } = await check({
       inspectInterface: () => Promise.resolve(interfaceWith({ own: [] })),
     });
-    expect([exitCode, stdout]).to.deep.equal([0, `${file} ${RIGHT}this host is ready for 1 virtual address\n`]);
+    expect([exitCode, stdout]).to.deep.equal([0, `${file()} ${RIGHT}this host is ready for 1 virtual address\n`]);
     expect(stderr).to.match(/^warning: .*:6:36 {2}groups\[0\]\.virtual_addresses\[0\]\.address: is outside/);
   });
 
   it('exits with 1 if the certificate of the monitor has expired', async () => {
-    await makeExpired(dir, '10.0.0.5');
+    await makeExpired(at(), '10.0.0.5');
     const tls = ', tls: { cert_file: cert, key_file: key }';
     for (const words of [[], ['--offline']]) {
       const { exitCode, stderr } = await check({}, { tls, words });
@@ -80,7 +73,7 @@ groups:
   it('checks only the file with --offline', async () => {
     expect(await check(forbidden, { words: ['--offline'] })).to.deep.equal({
       exitCode: 0,
-      stdout: `${file} ${RIGHT}`,
+      stdout: `${file()} ${RIGHT}`,
       stderr: '',
     });
   });
@@ -108,7 +101,7 @@ groups:
   it('reports that the file is for another host', async () => {
     expect(await check({ ...down, isOwnAddress: () => false })).to.deep.equal({
       exitCode: 0,
-      stdout: `${file} ${RIGHT}`,
+      stdout: `${file()} ${RIGHT}`,
       stderr: 'note: 10.0.0.5 is not an address of this host, so only the file was checked\n',
     });
   });
@@ -117,7 +110,7 @@ groups:
     const { exitCode, stdout, stderr } = await check(down, { words: ['--json'] });
     expect([exitCode, stderr]).to.deep.equal([1, '']);
     expect(JSON.parse(stdout)).to.nested.include({
-      file,
+      file: file(),
       is_ok: false,
       'messages[2]': 'this host is not ready: 1 problem',
     });

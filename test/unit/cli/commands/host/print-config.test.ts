@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ts } from '../../ts-bed.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 /** A file as redis-sentinel 7.0 rewrites it. */
 const SENTINEL_CONF = `port 26379
@@ -30,22 +30,20 @@ sentinel known-sentinel telemetry 10.0.0.7 26379 0836791dc6bc725b9d9920270631116
 `;
 
 describe('ts print config', () => {
-  let dir: string;
+  const at = useTempDirectory();
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-print-config-'));
-    writeFileSync(join(dir, 'secret'), 'sixteen characters and more', { mode: 0o600 });
+    writeFileSync(at('secret'), 'sixteen characters and more', { mode: 0o600 });
   });
-  afterEach(() => rmSync(dir, { recursive: true }));
 
   const print = (text: string, ...words: readonly string[]) => {
-    writeFileSync(join(dir, 'sentinel.conf'), text);
-    return ts(['print', 'config', join(dir, 'sentinel.conf'), ...words]);
+    writeFileSync(at('sentinel.conf'), text);
+    return ts(['print', 'config', at('sentinel.conf'), ...words]);
   };
   /** The output of `ts check config` for the printed file. */
   const check = async (text: string) => {
-    writeFileSync(join(dir, 'quorate.yaml'), text, { mode: 0o600 });
-    const { exitCode, stdout, stderr } = await ts(['check', 'config', join(dir, 'quorate.yaml'), '--offline']);
-    return { exitCode, said: `${stdout}${stderr}`.replaceAll(`${dir}/`, '') };
+    writeFileSync(at('quorate.yaml'), text, { mode: 0o600 });
+    const { exitCode, stdout, stderr } = await ts(['check', 'config', at('quorate.yaml'), '--offline']);
+    return { exitCode, said: `${stdout}${stderr}`.replaceAll(`${at()}/`, '') };
   };
 
   for (const written of ['sésame', String.raw`"s\xc3\xa9same"`]) {
@@ -178,14 +176,14 @@ groups:
   }
 
   it('follows includes, keeps names, and accepts settings before their group', async () => {
-    writeFileSync(join(dir, 'group.conf'), '# comment\nsentinel monitor g localhost 6379 1\n');
+    writeFileSync(at('group.conf'), '# comment\nsentinel monitor g localhost 6379 1\n');
     const { stdout } = await print(
-      `sentinel announce-ip localhost\nsentinel down-after-milliseconds g 2000\ninclude ${dir}/group.conf\n`,
+      `sentinel announce-ip localhost\nsentinel down-after-milliseconds g 2000\ninclude ${at()}/group.conf\n`,
     );
     expect(stdout)
       .to.match(/address: localhost\n[^]*servers: \[localhost]\n {4}down_after: 2s\n/)
       .and.not.include('Not converted');
-    expect((await print(`include ${dir}/sentinel.conf\n`)).stderr).to.include('includes itself');
+    expect((await print(`include ${at()}/sentinel.conf\n`)).stderr).to.include('includes itself');
   });
 
   it('reports what is missing in a file that no Sentinel has rewritten', async () => {
@@ -199,7 +197,7 @@ groups:
   it('refuses a file that is not from a Sentinel, and a missing file', async () => {
     expect(await print('port 6379\nsentinel monitor x\n')).to.deep.include({ exitCode: 64, stdout: '' });
     const program = join(import.meta.dirname, '../../../../../bin/ts');
-    const { status, stderr } = spawnSync(program, ['print', 'config', join(dir, 'none')], { encoding: 'utf8' });
+    const { status, stderr } = spawnSync(program, ['print', 'config', at('none')], { encoding: 'utf8' });
     expect([status, /no such file or directory.*\[E_CONFIG_FILE\]/.test(stderr)]).to.deep.equal([64, true]);
   });
 

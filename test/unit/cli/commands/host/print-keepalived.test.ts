@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import {
   chmodSync,
   existsSync,
-  mkdtempSync,
   readFileSync,
   readdirSync,
   rmSync,
@@ -12,13 +11,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { findBlocks, getField, parse, validate } from 'keepalived-conf';
 import { serverId } from '../../../../../sentinel/index.js';
 import { startHttpBed } from '../../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../../ts-bed.js';
+import { useTempDirectory } from '../../../platform/temp-directory.js';
 
 /** Stand-ins for keepalived: the first accepts every file, and the second rejects it. */
 const CONTENT = '#!/bin/sh\nexit 0\n';
@@ -27,13 +26,8 @@ const REJECTING = '#!/bin/sh\necho "$3: (Line 9) WARNING - interface eth0 does n
 const NO_MONITOR = '127.0.0.1:1';
 
 describe('ts print keepalived', () => {
-  let dir: string;
-  const at = (name: string) => join(dir, name);
-
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-print-'));
-  });
-  afterEach(() => rmSync(dir, { recursive: true }));
+  const at = useTempDirectory();
+  beforeEach(() => configure());
 
   /** A configuration of three hosts with two groups; the second group is on two of the hosts. */
   function configure(changes: { readonly address?: string; readonly mode?: string; readonly password?: string } = {}) {
@@ -74,7 +68,6 @@ groups:
   const groupsIn = (text: string) => findBlocks(parse({ text }), 'vrrp_instance');
 
   it('takes the members from the running cluster, whichever of them is the master', async () => {
-    configure();
     const bed = await startHttpBed();
     const printWith = async (...hosts: readonly number[]) => {
       bed.supervisor.snapshots = [sampleSnapshot({ order: hosts.map((n) => serverId(`10.0.0.${n}:6379`)) })];
@@ -87,7 +80,6 @@ groups:
   });
 
   it('prints the file of every host, in the order of the servers', async () => {
-    configure();
     const { exitCode, stdout } = await print();
     expect(exitCode).to.equal(0);
     expect([...stdout.matchAll(/^# keepalived.conf of (\S+), generated/gm)].map((match) => match[1])).to.deep.equal([
@@ -98,7 +90,6 @@ groups:
   });
 
   it('prints the file of one host, with its groups, its priority and its peers', async () => {
-    configure();
     const { exitCode, stdout } = await print(['--host', '10.0.0.5']);
     expect(exitCode).to.equal(0);
     expect(validate(parse({ text: stdout }))).to.deep.equal([]);
@@ -115,7 +106,6 @@ groups:
   });
 
   it('prints only one group with --group', async () => {
-    configure();
     const { stdout } = await print(['--group', 'events', '--host', '10.0.0.6']);
     expect(groupsIn(stdout)).to.have.length(1);
     expect(stdout).to.include('vrrp_instance events');
@@ -130,7 +120,6 @@ groups:
   ];
   for (const [words, code, says] of WRONG) {
     it(`refuses ${words.join(' ')}`, async () => {
-      configure();
       const { exitCode, stdout, stderr } = await print(words);
       expect(stderr).to.include(says);
       expect([exitCode, stdout]).to.deep.equal([code, '']);
@@ -148,7 +137,6 @@ groups:
   });
 
   it('reports whether keepalived accepts the local file, and does not check the files of other hosts', async () => {
-    configure();
     expect((await print([], program(CONTENT))).stderr).to.include('keepalived -t accepts the local file for 10.0.0.5');
     expect((await print(['--host', '10.0.0.6'], program(REJECTING))).stderr).to.equal('');
     expect((await print([], null)).stderr).to.include('keepalived is not installed');
@@ -160,17 +148,15 @@ groups:
   });
 
   it('shows and writes a missing file, and reports how to activate it', async () => {
-    configure();
     const { exitCode, stdout } = await print(['--write'], program(CONTENT));
     expect(exitCode).to.equal(0);
     expect(stdout).to.include('+    virtual_router_id 51').and.include('systemctl reload keepalived');
     expect(readFileSync(at('keepalived.conf'), 'utf8')).to.equal((await print(['--host', '10.0.0.5'])).stdout);
     expect(statSync(at('keepalived.conf')).mode & 0o777).to.equal(0o644);
-    expect(readdirSync(dir).filter((name) => name.includes('new'))).to.deep.equal([]);
+    expect(readdirSync(at()).filter((name) => name.includes('new'))).to.deep.equal([]);
   });
 
   it('writes nothing when the file is up to date', async () => {
-    configure();
     await print(['--write']);
     const { ino } = statSync(at('keepalived.conf'));
     const { exitCode, stdout } = await print(['--write'], program(REJECTING));
@@ -179,7 +165,6 @@ groups:
   });
 
   it('shows only the differences, and keeps permissions and links', async () => {
-    configure();
     await print(['--write']);
     const text = readFileSync(at('keepalived.conf'), 'utf8');
     writeFileSync(at('real.conf'), text.replace('virtual_router_id 51', 'virtual_router_id 50'));
@@ -196,7 +181,6 @@ groups:
   });
 
   it('does not write a file that keepalived refuses', async () => {
-    configure();
     writeFileSync(at('keepalived.conf'), 'global_defs {\n}\n');
     const { exitCode, stderr } = await print(['--write'], program(REJECTING));
     expect(exitCode).to.equal(1);
@@ -212,7 +196,6 @@ groups:
   });
 
   it('reports why it cannot write', async () => {
-    configure();
     const text = readFileSync(at('quorate.yaml'), 'utf8');
     writeFileSync(at('quorate.yaml'), text.replace(at('keepalived.conf'), at('nowhere/keepalived.conf')));
     const { exitCode, stderr } = await print(['--write']);
@@ -221,7 +204,6 @@ groups:
   });
 
   it('reloads the running keepalived, and no other process', async () => {
-    configure();
     symlinkSync('/bin/sleep', at('keepalived'));
     const running = spawn(at('keepalived'), ['60']);
     await once(running, 'spawn');
@@ -241,7 +223,6 @@ groups:
   });
 
   it('prints JSON, and neither writes nor reloads with --dry-run', async () => {
-    configure();
     const json = async (...args: string[]): Promise<unknown> => JSON.parse((await print([...args, '--json'])).stdout);
     const { stdout: text } = await print(['--host', '10.0.0.6']);
     expect(await json('--host', '10.0.0.6')).to.deep.equal({ files: [{ host: '10.0.0.6', text }] });

@@ -3,13 +3,11 @@ import { monitorId, serverId } from '../../../../../sentinel/index.js';
 import type { HostOptions } from '../../../../../src/cli/commands/setup/host.js';
 import { Progress } from '../../../../../src/cli/commands/setup/progress.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
-import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
 import { sampleServer, sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
+import { useHttpBed } from '../../../ports/http/use-http-bed.js';
 
 describe('waiting for the server of a joining host', () => {
-  let bed: HttpBed;
-  before(async () => void (bed = await startHttpBed()));
-  after(() => bed.server.close());
+  const bed = useHttpBed();
 
   it('prints a note that lasts, once and before the timeout, and none that passes', async () => {
     const server = serverId('10.0.0.6:6379');
@@ -30,10 +28,7 @@ describe('waiting for the server of a joining host', () => {
     const stdout = { write: (text: string) => (printed += text) };
     const io = { stdout, stderr: stdout, env: {}, configFile: '/nonexistent', timers: { nowMs: () => nowMs, after } };
     const progress = new Progress(io, { timeout: '60' } as HostOptions, '/nonexistent');
-    await progress.awaitServer(
-      { monitor: [`127.0.0.1:${bed.server.port}`] },
-      { group: 'telemetry', address: '10.0.0.6' },
-    );
+    await progress.awaitServer({ monitor: [bed.address] }, { group: 'telemetry', address: '10.0.0.6' });
     expect(printed).to.match(/^telemetry: [^\n]*failed to start[^\n]*\n$/);
   });
 });
