@@ -5,10 +5,10 @@ import { createManualTimers } from '../../../kit/manual-timers.js';
 
 const setUp = () => {
   const lines: unknown[] = [];
-  const timers = createManualTimers();
   const write = (fields: object, text: string) => void lines.push({ ...fields, text });
   const log = { info: write, warn: write };
-  return { lines, timers, log, limitedLog: new RateLimitedLog({ log, timers }) };
+  const limitedLog = new RateLimitedLog({ log, timers: createManualTimers() });
+  return { lines, audit: createAudit({ log, limitedLog, onRequest: () => undefined }) };
 };
 
 describe('the audit log', () => {
@@ -24,8 +24,7 @@ describe('the audit log', () => {
   };
 
   it('records every authorized request', () => {
-    const { lines, log, limitedLog } = setUp();
-    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    const { lines, audit } = setUp();
     audit.write(entry);
     audit.write(entry);
     expect(lines).to.deep.equal([
@@ -35,8 +34,7 @@ describe('the audit log', () => {
   });
 
   it('aggregates denied requests per address', () => {
-    const { lines, log, limitedLog } = setUp();
-    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    const { lines, audit } = setUp();
     const refused = { ...entry, by: null, outcome: 'NOPERM' };
     for (const from of ['10.0.0.9:5000', '10.0.0.9:5001', '[fd00::9]:5000']) audit.write({ ...refused, from });
     expect(lines).to.deep.equal([
@@ -46,8 +44,7 @@ describe('the audit log', () => {
   });
 
   it('treats an IPv6 /64 as one sender', () => {
-    const { lines, log, limitedLog } = setUp();
-    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    const { lines, audit } = setUp();
     for (let n = 1; n < 9; n += 1) audit.write({ ...entry, by: null, from: `[fd00::${n}]:5000` });
     expect(lines).to.have.length(1);
   });

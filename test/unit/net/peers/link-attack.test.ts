@@ -1,23 +1,19 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { monitorId, type MonitorId } from '../../../../sentinel/index.js';
+import { monitorId } from '../../../../sentinel/index.js';
 import { readAddress, type Address } from '../../../../src/platform/endpoint/host-port.js';
 import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { connectRawPeer, portOf, startMonitor, rawPeerOn } from './link-bed.js';
+import { connectRawPeer, linkUp, portOf, rawPeerOn, useMonitors } from './link-bed.js';
 
 const SECRET = 'open sesame';
 
 describe('peers/links under attack', () => {
   const ends: (() => unknown)[] = [];
-  const start = async (host: string, as?: MonitorId) => {
-    const monitor = await startMonitor(host, { secret: SECRET, ...(as === undefined ? {} : { as }) });
-    ends.push(() => monitor.close());
-    return monitor;
-  };
+  const start = useMonitors({ secret: SECRET });
   const listen = async (host: string, onSocket: (socket: Socket) => void) => {
     const server: Server = createServer(onSocket);
     server.listen(0, host);
@@ -102,12 +98,10 @@ describe('peers/links under attack', () => {
       for (const socket of [near, far]) sockets.push(socket.on('error', () => undefined));
     });
     ends.push(() => sockets.forEach((socket) => socket.destroy()));
-    const acceptor = await start('127.0.66.3', middle);
+    const acceptor = await start('127.0.66.3', { as: middle });
     target = readAddress(acceptor.listensAt);
     const dialler = await start('127.0.66.1');
-    acceptor.links.add(dialler.id);
-    dialler.links.add(acceptor.id);
-    await waitFor('linked', () => acceptor.links.isLinked(dialler.id) && dialler.links.isLinked(acceptor.id));
+    await linkUp(dialler, acceptor);
     return { dialler, acceptor };
   }
 });

@@ -10,6 +10,7 @@ import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
 import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { TlsAcceptor } from '../../../../src/net/tls/acceptor.js';
 import { createReception } from '../../../kit/monitor/reception.js';
+import { waitFor } from '../../../kit/wait-for.js';
 
 /** A monitor that has only its links. Like the RESP server, its server passes connections on to them. */
 export interface BedMonitor {
@@ -95,6 +96,29 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
     for (const socket of accepted) socket.destroy();
   };
   return { id, listensAt, links, ...bed, accepted, close };
+}
+
+/** Returns a `startMonitor` whose monitors are closed after each test of a `describe`. */
+export function useMonitors(defaults: BedOptions = {}): typeof startMonitor {
+  const started: BedMonitor[] = [];
+  afterEach(() => Promise.all(started.splice(0).map((monitor) => monitor.close())));
+  return async (host, options) => {
+    const monitor = await startMonitor(host, { ...defaults, ...options });
+    started.push(monitor);
+    return monitor;
+  };
+}
+
+/** Makes each of two monitors a peer of the other. */
+export function introduce(dialler: BedMonitor, acceptor: BedMonitor): void {
+  acceptor.links.add(dialler.id);
+  dialler.links.add(acceptor.id);
+}
+
+/** Introduces them, and waits for the link at both ends. */
+export async function linkUp(dialler: BedMonitor, acceptor: BedMonitor): Promise<void> {
+  introduce(dialler, acceptor);
+  await waitFor('both ends linked', () => dialler.links.isLinked(acceptor.id) && acceptor.links.isLinked(dialler.id));
 }
 
 function acceptPeer(socket: Socket, links: PeerLinks): void {

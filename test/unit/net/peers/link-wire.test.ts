@@ -3,28 +3,26 @@ import { hostOf, monitorId, serverId, type Message } from '../../../../sentinel/
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { connectRawPeer, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
+import { connectRawPeer, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
 const RAW_PEER = monitorId('127.0.66.1:1');
 const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', server: serverId(`s:${number}`) });
 
 describe('peers/links, tested by a program at the other end', () => {
-  const started: BedMonitor[] = [];
+  const startMonitor = useMonitors();
   const start = async (host: string, options: BedOptions = {}) => {
     const monitor = await startMonitor(host, options);
     monitor.links.add(RAW_PEER);
-    started.push(monitor);
     return monitor;
   };
-
-  afterEach(async () => {
-    await Promise.all(started.splice(0).map((monitor) => monitor.close()));
-  });
+  const linked = async () => {
+    const acceptor = await start(ACCEPTOR);
+    return { acceptor, rawPeer: await shakeHands(acceptor, RAW_PEER) };
+  };
 
   it('send the messages of one turn as one frame', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    const { acceptor, rawPeer } = await linked();
     for (let number = 0; number < 3; number += 1) acceptor.links.send(RAW_PEER, 'g', probeRequestFor(number));
     const frame = await rawPeer.next();
     expect(frame?.[0]).to.equal('FRAME');
@@ -74,8 +72,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('close the link of a peer that does not read', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    const { acceptor, rawPeer } = await linked();
     rawPeer.socket.pause();
     const change = { kind: 'failover', acceptLossBytes: 0 } as const;
     const message: Message = { kind: 'request', id: 'x'.repeat(4000), change };
@@ -95,8 +92,7 @@ describe('peers/links, tested by a program at the other end', () => {
   ];
   for (const [what, bytes, reason] of DAMAGED) {
     it(`close a link that carries ${what}`, async () => {
-      const acceptor = await start(ACCEPTOR);
-      const rawPeer = await shakeHands(acceptor, RAW_PEER);
+      const { acceptor, rawPeer } = await linked();
       rawPeer.socket.write(bytes);
       await waitFor('dropped', () => acceptor.events.length === 2);
       expect(acceptor.events[1]).to.match(reason);
@@ -105,8 +101,7 @@ describe('peers/links, tested by a program at the other end', () => {
   }
 
   it('ignore a message that they do not understand, and keep the link', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    const { acceptor, rawPeer } = await linked();
     rawPeer.send(
       'FRAME',
       JSON.stringify([
@@ -121,8 +116,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('accept frames that are split at any byte', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const rawPeer = await shakeHands(acceptor, RAW_PEER);
+    const { acceptor, rawPeer } = await linked();
     const body = JSON.stringify([{ g: 'grüße', m: PROBE_REQUEST }]);
     for (const byte of Buffer.from(`*2\r\n$5\r\nFRAME\r\n$${Buffer.byteLength(body)}\r\n${body}\r\n`)) {
       rawPeer.socket.write(Buffer.of(byte));

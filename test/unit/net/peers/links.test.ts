@@ -5,38 +5,25 @@ import { epoch, monitorId, serverId, type Message, type MonitorId } from '../../
 import { waitFor } from '../../../kit/wait-for.js';
 import { MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { runIdOf, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
+import { introduce, linkUp, runIdOf, useMonitors, type BedOptions } from './link-bed.js';
 
 const DIALLER = '127.0.66.1';
 const ACCEPTOR = '127.0.66.2';
 const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', server: serverId(`s:${number + 1}`) });
 
 describe('peers/links', () => {
-  const started: BedMonitor[] = [];
-  const start = async (host: string, options: BedOptions = {}) => {
-    const monitor = await startMonitor(host, options);
-    started.push(monitor);
-    return monitor;
-  };
+  const start = useMonitors();
   const pair = async (first: BedOptions = {}, second: BedOptions = {}) => {
     const dialler = await start(DIALLER, first);
     const acceptor = await start(ACCEPTOR, second);
-    dialler.links.add(acceptor.id);
-    acceptor.links.add(dialler.id);
+    introduce(dialler, acceptor);
     return { dialler, acceptor };
   };
   const linked = async (first: BedOptions = {}, second: BedOptions = {}) => {
-    const both = await pair(first, second);
-    await waitFor(
-      'both ends linked',
-      () => both.dialler.links.isLinked(both.acceptor.id) && both.acceptor.links.isLinked(both.dialler.id),
-    );
-    return both;
+    const [dialler, acceptor] = [await start(DIALLER, first), await start(ACCEPTOR, second)];
+    await linkUp(dialler, acceptor);
+    return { dialler, acceptor };
   };
-
-  afterEach(async () => {
-    await Promise.all(started.splice(0).map((monitor) => monitor.close()));
-  });
 
   it('close the link with a removed peer, and refuse it until it is added again', async () => {
     const { dialler, acceptor } = await linked();

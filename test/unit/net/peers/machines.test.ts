@@ -1,32 +1,25 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { Machines } from '../../../../src/net/peers/machines.js';
 import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 const OLD = { monitor: monitorId('db1:26379'), runId: 'old', instance: 'first', address: '10.0.0.5' };
 const NEW = { ...OLD, runId: 'new', instance: 'second', address: '10.0.0.8' };
 
 describe('the machines behind a host name', () => {
   const timers = createManualTimers();
-  let directory: string;
+  const at = useTempDirectory();
   let machines: Machines;
-  const open = () =>
-    new Machines({ file: join(directory, 'peers.json'), leaseMs: () => 5000, timers, log: listLog([]) });
+  const open = () => new Machines({ file: at('peers.json'), leaseMs: () => 5000, timers, log: listLog([]) });
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-machines-'));
     machines = open();
     machines.noteLinked(OLD);
   });
 
-  afterEach(async () => {
-    await machines.close();
-    rmSync(directory, { recursive: true });
-  });
+  afterEach(() => machines.close());
 
   it('admit a new one only when the promises to the old one have expired', () => {
     timers.advance(60_000);

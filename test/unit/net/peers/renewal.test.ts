@@ -1,17 +1,13 @@
 import { expect } from 'chai';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { startMonitor, type BedMonitor } from './link-bed.js';
+import { linkUp, useMonitors } from './link-bed.js';
 
 /** Makes a minute last a tenth of a second. */
 const SPEEDUP = 600;
 
 describe('peers/links whose secrets change', () => {
-  const started: BedMonitor[] = [];
-
-  afterEach(async () => {
-    await Promise.all(started.splice(0).map((monitor) => monitor.close()));
-  });
+  const start = useMonitors();
 
   const pair = async () => {
     // It is raised only where needed, because it also shortens the time allowed for a handshake.
@@ -21,12 +17,9 @@ describe('peers/links whose secrets change', () => {
       after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / clock.speedup : ms, run),
     };
     const secrets = { dialler: ['old secret'], acceptor: ['old secret'] };
-    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers });
-    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers });
-    started.push(dialler, acceptor);
-    dialler.links.add(acceptor.id);
-    acceptor.links.add(dialler.id);
-    await waitFor('the link', () => acceptor.events.length === 1 && dialler.events.length === 1);
+    const dialler = await start('127.72.2.11', { secret: secrets.dialler, timers });
+    const acceptor = await start('127.72.2.12', { secret: secrets.acceptor, timers });
+    await linkUp(dialler, acceptor);
     return { secrets, dialler, acceptor, clock };
   };
 

@@ -8,7 +8,7 @@ import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { portOf, startMonitor, type BedOptions } from './link-bed.js';
+import { introduce, linkUp, portOf, useMonitors } from './link-bed.js';
 
 const [DIALLER, ACCEPTOR, MIDDLE] = ['127.72.2.21', '127.72.2.23', '127.72.2.22'];
 
@@ -29,19 +29,13 @@ describe('peers/links inside TLS', () => {
     const { cert, key } = certificates;
     return { tls: new MonitorTls({ cert, key, acceptsPlain }) };
   };
-  const start = async (host: string, options: BedOptions) => {
-    const monitor = await startMonitor(host, { secret: 'open sesame', ...options });
-    ends.push(() => monitor.close());
-    return monitor;
-  };
+  const start = useMonitors({ secret: 'open sesame' });
 
   it('carry messages that nobody in between can read', async () => {
     const acceptor = await start(ACCEPTOR, tls());
     const dialler = await start(DIALLER, tls());
     let bytes = '';
-    acceptor.links.add(dialler.id);
-    dialler.links.add(acceptor.id);
-    await waitFor('the link', () => dialler.links.isLinked(acceptor.id) && acceptor.links.isLinked(dialler.id));
+    await linkUp(dialler, acceptor);
     acceptor.accepted[0]?.prependListener('data', (chunk: Buffer) => (bytes += chunk.toString('latin1')));
     dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
     await waitFor('the message', () => acceptor.received.length === 1);
@@ -67,8 +61,7 @@ describe('peers/links inside TLS', () => {
     const acceptor = await start(ACCEPTOR, { ...tls(), as });
     target = readAddress(acceptor.listensAt) ?? target;
     const dialler = await start(DIALLER, tls());
-    acceptor.links.add(dialler.id);
-    dialler.links.add(as);
+    introduce(dialler, acceptor);
     await waitFor('the refusal', () => acceptor.logged.length > 0 && dialler.logged.length > 0);
     expect([...acceptor.logged, ...dialler.logged].map(({ fields }) => fields['reason'])).to.deep.equal([
       'wrong-secret',
@@ -85,13 +78,10 @@ describe('peers/links inside TLS', () => {
     it(`fall back to plaintext if only ${which} has TLS and it also accepts plaintext, and are otherwise refused`, async () => {
       const acceptor = await start(ACCEPTOR, second(true));
       const dialler = await start(DIALLER, first(true));
-      acceptor.links.add(dialler.id);
-      dialler.links.add(acceptor.id);
-      await waitFor('the link', () => dialler.links.isLinked(acceptor.id));
+      await linkUp(dialler, acceptor);
       const strict = await start('127.72.2.24', second());
       const other = await start('127.72.2.20', first());
-      strict.links.add(other.id);
-      other.links.add(strict.id);
+      introduce(other, strict);
       await waitFor('a refusal', () => other.logged.length > 0);
       expect(other.links.isLinked(strict.id)).to.equal(false);
     });
