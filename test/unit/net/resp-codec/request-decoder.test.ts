@@ -167,9 +167,9 @@ describe('RequestDecoder', () => {
     const bytes = encodeCommand([Buffer.alloc(1_000_000)]);
     const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     let decoded = 0;
-    const startedMs = performance.now();
+    const before = process.cpuUsage();
     for (let at = 0; at < bytes.length; at += 10) decoded += decoder.push(bytes.subarray(at, at + 10)).length;
     expect(decoded).to.equal(1);
-    expect(performance.now() - startedMs).to.be.below(2000);
+    expect(process.cpuUsage(before).user / 1000, 'ms of processor time').to.be.below(2000);
   });
 });

@@ -38,8 +38,8 @@ describe('resp/glob', () => {
   }
 
   it('many stars need no more steps than the product of the lengths', () => {
-    const startedMs = performance.now();
+    const before = process.cpuUsage();
     expect(compileGlob(`${'a*'.repeat(500)}b`)('a'.repeat(1000))).to.equal(false);
-    expect(performance.now() - startedMs).to.be.below(1000);
+    expect(process.cpuUsage(before).user / 1000, 'ms of processor time').to.be.below(1000);
   });
 });
