@@ -10,15 +10,22 @@ export class Disk {
   flushMs = 1;
   /** Whether every write fails with ENOSPC. */
   isFull = false;
+  /** Whether every change fails with EROFS. */
+  isReadOnly = false;
 
   /** The disk as one process uses it. */
   openedBy(owner: SimulatedProcess): FileSystem {
     const quick = <T>(perform: () => T) => owner.call(this.flushMs / 8, perform);
-    const write = (perform: () => unknown, ms = this.flushMs) =>
+    const change = (perform: () => unknown, ms = this.flushMs / 8) =>
       owner.call(ms, () => {
-        if (this.isFull) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
+        if (this.isReadOnly) throw Object.assign(new Error('EROFS: read-only file system'), { code: 'EROFS' });
         perform();
       });
+    const write = (perform: () => unknown, ms = this.flushMs) =>
+      change(() => {
+        if (this.isFull) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
+        perform();
+      }, ms);
     return {
       readText: (file) => quick(() => fs.readFileSync(file, 'utf8')),
       writeDurably: (file, text) =>
@@ -37,9 +44,9 @@ export class Disk {
           close: () => Promise.resolve(),
         };
       },
-      rename: (from, to) => quick(() => fs.renameSync(from, to)),
-      link: (existing, name) => quick(() => fs.linkSync(existing, name)),
-      remove: (file) => quick(() => fs.rmSync(file, { force: true })),
+      rename: (from, to) => change(() => fs.renameSync(from, to)),
+      link: (existing, name) => change(() => fs.linkSync(existing, name)),
+      remove: (file) => change(() => fs.rmSync(file, { force: true })),
       makeDirectory: (directory) => quick(() => void fs.mkdirSync(directory, { recursive: true, mode: 0o700 })),
       syncDirectory: () => owner.call(this.flushMs, () => undefined),
     };

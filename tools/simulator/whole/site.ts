@@ -135,6 +135,21 @@ export class SimulatedSite {
       );
   }
 
+  /** Waits until monitor n has a note with this text. @returns the whole note */
+  async waitForNote(n: number, part: string, group = GROUP): Promise<string> {
+    let note: string | undefined;
+    await this.waitFor(`a note with "${part}" on host ${n}`, async () => {
+      note = (await this.document(n, group)).notes.find(({ text }) => text.includes(part))?.text;
+      return note !== undefined;
+    });
+    return note ?? '';
+  }
+
+  /** Waits until `ts status` on host n prints this text. */
+  waitForStatus(n: number, text: string): Promise<void> {
+    return this.waitFor(`"${text}" in the status`, async () => (await this.ts(n, 'status')).stdout.includes(text));
+  }
+
   /** The host of the master according to monitor n; null during a change of master. */
   async masterOf(n: number, group = GROUP): Promise<number | null> {
     const { master, phase } = await this.document(n, group);
