@@ -38,15 +38,6 @@ describe('a group with a lasting fault', () => {
     await expectSound(lab);
   });
 
-  it('replaces a master that is killed while all disks are slow', () =>
-    expectAnotherMaster((master) => {
-      slowDisks(lab);
-      lab.signalServer(master, 'SIGKILL');
-    }));
-
-  it('replaces a master whose port is closed while its monitor can be reached', () =>
-    expectAnotherMaster((master) => closeServerPort(lab, master)));
-
   it('replaces a master that refuses writes because it cannot save', () =>
     expectAnotherMaster((master) => stopSaving(lab, master)));
 

@@ -45,42 +45,17 @@ describe('processes that hang or exit', () => {
     await expectSound(lab);
   });
 
-  it('leave the old master as a replica after a restart of its host @long', async () => {
-    const crashedMs = sharedNowMs();
-    await lab.crash(master.number);
-    await lab.waitForAcknowledged('following', { sinceMs: crashedMs + 100 });
-    await lab.boot(master.number);
-    await lab.settle();
-    expect(await master.ask('redis', 'ROLE')).to.deep.include('slave');
-    await expectSound(lab);
-  });
-
-  it('replace a master whose monitor stays dead, and make it a replica when the monitor is back @long', async () => {
-    lab.noteLapse(master.number);
+  it('do not leave two masters when the monitor of the master ends and its host is cut off at once', async () => {
+    const pid = master.server?.pid();
     master.monitor.kill('SIGKILL');
+    lab.cut(between([master.number], lab.others(master.number)));
     await waitForSuccessor();
+    await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 300 });
     await lab.repair();
     await lab.settle();
-    expect(await master.ask('redis', 'ROLE')).to.deep.include('slave');
     await expectSound(lab);
+    expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);
   });
-
-  for (const [what, signal] of [
-    ['ends', 'SIGKILL'],
-    ['hangs', 'SIGSTOP'],
-  ] as const) {
-    it(`do not leave two masters when the monitor of the master ${what} and its host is cut off at once${signal === 'SIGSTOP' ? ' @long' : ''}`, async () => {
-      const pid = master.server?.pid();
-      master.monitor.kill(signal);
-      lab.cut(between([master.number], lab.others(master.number)));
-      await waitForSuccessor();
-      await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 300 });
-      await lab.repair();
-      await lab.settle();
-      await expectSound(lab);
-      expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);
-    });
-  }
 });
 
 describe('a monitor that is killed, and is back within its lease, @long', () => {

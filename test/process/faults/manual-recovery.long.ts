@@ -54,27 +54,4 @@ describe('manual recovery when Quorate cannot decide', function () {
     expect(await site.server(3).cli('GET', 'old')).to.equal('x');
     expect((await site.ts(2, 'lost', 'list')).stdout).to.include(site.address(2));
   });
-
-  it('ts reset-cluster continues with one host of three, and the old hosts accept no write when they return', async () => {
-    await cutPower(3);
-    await site.waitFor('the way out', 2, ({ notes }) => notes.some(({ text }) => text.includes('ts reset-cluster')));
-    await waitFor('a preview', async () =>
-      (await site.ts(2, 'reset-cluster', '--dry-run')).stdout.includes('promoted'),
-    );
-    const { stdout, stderr } = await site.ts(2, 'reset-cluster', '--yes');
-    expect(stdout, stderr).to.include(`${site.address(2)} accepts writes`);
-    await write(2, 'alone');
-    await powerOn(1, 3);
-    const isRemoved = async (n: number): Promise<boolean> => {
-      expect(await site.server(n).cli('SET', 'second master', 'x')).to.not.equal('OK');
-      const { notes } = await site.document(n).catch(() => ({ notes: [] }));
-      return notes.some(({ kind }) => kind === 'removed');
-    };
-    await waitFor(
-      'both old hosts know it',
-      async () => (await Promise.all([1, 3].map(isRemoved))).every(Boolean),
-      30_000,
-    );
-    expect(await site.server(2).cli('SET', 'still', 'x')).to.equal('OK');
-  });
 });

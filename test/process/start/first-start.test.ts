@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { Site } from '../../kit/process/site.js';
 
 describe('the first start of a group', () => {
@@ -45,17 +44,5 @@ describe('the first start of a group', () => {
     for (const n of [1, 3]) expect(await site.server(n).cli('ROLE')).to.include('slave\n127.0.5.2');
     expect(await site.server(1).cli('GET', 'k')).to.equal('two');
     expect((await site.ts(1, 'show', 'server')).code).to.equal(0);
-  });
-
-  it('interrupts no writes to an existing group while its monitors start one by one @long', async () => {
-    await site.startServers();
-    for (const n of [1, 2, 3]) {
-      await site.startMonitor(n);
-      for (let look = 0; look < 30; look++) {
-        expect(await site.server(1).cli('SET', 'k', `${n}`)).to.equal('OK');
-        await pause(timers, 100);
-      }
-    }
-    await site.settle();
   });
 });

@@ -94,6 +94,7 @@ describe('whole monitors', () => {
 
     it('continue with one host after ts reset-cluster, and the old hosts stay fenced when they return', async () => {
       site.killHosts(1, 3);
+      await site.waitForNote(2, 'ts reset-cluster');
       await site.waitFor('a preview', async () =>
         (await site.ts(2, 'reset-cluster', '--dry-run')).stdout.includes('promoted'),
       );
@@ -156,15 +157,36 @@ describe('whole monitors', () => {
       await site.settle();
     });
 
-    it('fail over without a monitor whose disk is full, which votes again after the repair', async () => {
-      site.host(3).disk.isFull = true;
-      site.cluster.servers.kill(site.server(1));
-      await site.waitForMaster(2, [1, 2, 3]);
-      expect((await site.ts(1, 'show', 'server')).stdout).to.match(/Monitor 10\.0\.0\.3:26379 cannot vote: .*ENOSPC/);
-      site.host(3).disk.isFull = false;
-      site.cluster.servers.restart(site.server(1));
-      await site.settle();
-    });
+    for (const [fault, error] of [
+      ['isFull', 'ENOSPC'],
+      ['isReadOnly', 'EROFS'],
+    ] as const) {
+      it(`report a monitor whose disk fails with ${error}, fail over without it, and count it after the repair`, async () => {
+        const { servers } = site.cluster;
+        const healthOf = (n: number) => site.cluster.fetch(n, '/healthz');
+        site.host(3).disk[fault] = true;
+        servers.write(site.server(1));
+        await site.waitFor('an unhealthy monitor', async () => (await healthOf(3)).status === 503);
+        expect((await healthOf(3)).text).to.include(error);
+        expect(site.countInLog(3, 'monitor-muted')).to.be.above(0);
+        for (const n of [1, 2, 3]) {
+          await site.waitForNote(n, 'Monitor 10.0.0.3:26379 cannot vote: ');
+          const { code, stdout } = await site.ts(n, 'show', 'server');
+          expect(stdout).to.match(new RegExp(`Monitor 10.0.0.3:26379 cannot vote: cannot write .*${error}`));
+          expect(code).to.equal(1);
+        }
+        expect((await healthOf(1)).status).to.equal(200);
+        servers.kill(site.server(1));
+        await site.waitForMaster(2, [1, 2, 3]);
+        site.host(3).disk[fault] = false;
+        servers.restart(site.server(1));
+        await site.settle();
+        expect((await healthOf(3)).status).to.equal(200);
+        await site.host(1).stop();
+        servers.kill(site.server(2));
+        await site.waitForMaster(3, [3]);
+      });
+    }
   });
 
   it('switch over while the monitor of the master is dead, if there is no watchdog', async () => {

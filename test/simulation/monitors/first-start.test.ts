@@ -11,8 +11,6 @@ describe('the first start of a group', () => {
   afterEach(() => site.close());
 
   const startMonitors = (hosts = HOSTS) => Promise.all(hosts.map((n) => site.startMonitor(n, HOSTS)));
-  const awaitNote = (n: number, wanted: string) =>
-    site.waitFor(`"${wanted}"`, async () => (await site.document(n)).notes.some(({ text }) => text.includes(wanted)));
 
   it('refuses no link, and accepts a change as soon as the monitors are connected', async () => {
     site.startServers(HOSTS);
@@ -32,7 +30,7 @@ describe('the first start of a group', () => {
         await startMonitors([n]);
         await site.cluster.clock.sleep(12_000);
       }
-      await awaitNote(1, 'missing: 10.0.0.3:26379. A new monitor votes only after contacting 2 others');
+      await site.waitForNote(1, 'missing: 10.0.0.3:26379. A new monitor votes only after contacting 2 others');
       expect(await site.ts(1, 'show', 'server')).to.include({ code: 2 });
       await startMonitors([3]);
       await site.settle();
@@ -44,7 +42,7 @@ describe('the first start of a group', () => {
     site.startServers(HOSTS);
     site.server(1).follow(site.server(2).id);
     await startMonitors();
-    for (const n of HOSTS) await awaitNote(n, 'No server claims to be master. Choose one and list it first');
+    for (const n of HOSTS) await site.waitForNote(n, 'No server claims to be master. Choose one and list it first');
     expect(await site.ts(1, 'show', 'server')).to.include({ code: 2 });
     await site.run(2, 'add', 'server', ...site.addresses(3, 1, 2));
     await site.settle();
@@ -74,7 +72,7 @@ describe('the first start of a group', () => {
     await restartWith('right-secret-of-all');
     await site.settle();
     await restartWith('wrong-secret-here');
-    await awaitNote(2, 'Monitor 10.0.0.3:26379 is unreachable');
+    await site.waitForNote(2, 'Monitor 10.0.0.3:26379 is unreachable');
     site.cluster.servers.kill(site.server(1));
     await site.waitForMaster(2, [1, 2]);
     expect((await site.document(3)).has_quorum).to.equal(false);
