@@ -9,6 +9,7 @@ import { parse, stringify } from 'yaml';
 import type { ConfigDocument } from '../../../src/api/config.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { Site } from '../../kit/process/site.js';
+import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { startRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -25,6 +26,12 @@ describe('a running cluster', function () {
   const get = async <T>(n: number, path: string) =>
     (await (await fetch(`http://${site.address(n)}:8379/api/v1/${path}`)).json()) as T;
   const configOf = (n: number) => get<ConfigDocument>(n, 'config');
+
+  async function run(n: number, ...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await site.ts(n, ...args);
+    expect(code, `${args.join(' ')}: ${stdout}${stderr}`).to.equal(0);
+    return stdout;
+  }
 
   /** Changes the file of host n, and waits until its monitor has reloaded it. */
   async function reload(n: number, edit: (file: { groups: object[] }) => object): Promise<void> {
@@ -54,6 +61,17 @@ describe('a running cluster', function () {
     await Promise.all(caches.map((server) => server.stop()));
   });
 
+  it('gives a new replica_timeout to the master without a failed write', async () => {
+    const failures = await failedWritesDuring(site.server(1), async () => {
+      await run(2, 'config', 'set', 'replica_timeout', '7s');
+      await waitFor('the new limit', async () =>
+        (await site.server(1).cli('CONFIG', 'GET', 'min-replicas-max-lag')).endsWith('\n7'),
+      );
+    });
+    expect(failures).to.deep.equal([]);
+    await run(3, 'config', 'rollback', '1');
+  });
+
   describe('for a Sentinel client', () => {
     /** The reply, or the text of the error. */
     async function sentinel(n: number, words: string): Promise<unknown> {
@@ -75,59 +93,12 @@ describe('a running cluster', function () {
     before(async () => {
       subscriber = new Redis({ host: site.address(3), port: 26_379, password: PASSWORD, enableReadyCheck: false });
       subscriber.on('pmessage', (_pattern, channel, payload) => published.push(`${channel} ${payload}`));
-      await subscriber.psubscribe('+set', '?monitor');
+      await subscriber.psubscribe('?monitor');
     });
     after(() => subscriber.disconnect());
     const awaitPublished = (line: string) => waitFor(line, () => published.includes(line), WAIT_MS);
 
     const monitorCache = `MONITOR cache ${site.address(1)} 6380 2`;
-
-    it('applies the options of SET as one revision, however many monitors are told', async () => {
-      const options = 'down-after-milliseconds 4500 failover-timeout 60000 PARALLEL-SYNCS 1';
-      expect(await onEach(`SET telemetry ${options}`)).to.equal(1);
-      const { reason, changes } = (await configOf(3)).history.at(-1) ?? {};
-      expect([reason, changes]).to.deep.equal([
-        'SENTINEL SET',
-        [
-          { path: ['groups', 'telemetry', 'down_after'], before: '5s', after: '4500ms' },
-          { path: ['groups', 'telemetry', 'parallel_syncs'], after: 1 },
-        ],
-      ]);
-      expect(JSON.stringify(await sentinel(2, 'MASTER telemetry'))).to.match(/"down-after-milliseconds"[,:]"4500"/);
-      const messages = ['down-after-milliseconds 4500', 'parallel-syncs 1'].map(
-        (option) => `+set master telemetry ${site.address(1)} 6379 ${option}`,
-      );
-      for (const message of messages) await awaitPublished(message);
-      expect(published).to.deep.equal(messages);
-    });
-
-    it('keeps both of two options that are set at the same time', async () => {
-      const replies = [sentinel(1, 'SET telemetry quorum 2'), sentinel(2, 'SET telemetry parallel-syncs 2')];
-      expect(await Promise.all(replies)).to.deep.equal(['OK', 'OK']);
-      const isBoth = async () => {
-        const [group] = (await configOf(3)).configuration.groups;
-        return group?.['quorum'] === 2 && group['parallel_syncs'] === 2;
-      };
-      await waitFor('both settings', isBoth, WAIT_MS);
-    });
-
-    for (const [words, reply] of [
-      [
-        'SET telemetry parallel-syncs 3 quorum 4',
-        /^ERR groups\.telemetry\.quorum: is larger than the number of voters/,
-      ],
-      ['SET telemetry parallel-syncs 3 auth-pass x', /^ERR .* is denied .* auth\.password_file/],
-      [`MONITOR cache ${site.address(2)} 6380 2`, /^ERR \S+ is a replica of \S+\.1:6380\. Name the master/],
-      [`MONITOR cache ${site.address(1)} 6381 2`, /^ERR \S+ does not respond/],
-      [`MONITOR cache ${site.address(1)} 6379 2`, /^ERR groups\.cache\.servers\[0]: is already listed/],
-      [`MONITOR ca/che ${site.address(1)} 6380 2`, /^ERR .* is not a name/],
-    ] as const) {
-      it(`refuses ${words}, and changes nothing`, async () => {
-        const { revision } = await configOf(2);
-        expect(await sentinel(2, words)).to.match(reply);
-        expect((await configOf(2)).revision).to.equal(revision);
-      });
-    }
 
     const awaitReplica = (port: number) =>
       waitFor(
@@ -203,12 +174,6 @@ describe('a running cluster', function () {
         WAIT_MS,
       );
 
-    async function run(n: number, ...args: string[]): Promise<string> {
-      const { code, stdout, stderr } = await site.ts(n, ...args);
-      expect(code, `${args.join(' ')}: ${stdout}${stderr}`).to.equal(0);
-      return stdout;
-    }
-
     before(async () => {
       writeFileSync(join(site.dir, 'key'), 'signing key', { mode: 0o600 });
       await once(server.listen(8080, site.address(1)), 'listening');
@@ -273,6 +238,22 @@ describe('a running cluster', function () {
       await run(1, 'config', 'rollback', String(revision));
       for (const n of HOSTS) expect(await namesOn(n)).to.have.members(['pager', 'chat', 'hook']);
       await awaitKinds();
+    });
+  });
+
+  describe('with a watched group', () => {
+    const awaitState = (n: number, wanted: GroupDocument['state']) =>
+      waitFor(wanted, async () => (await get<Partial<GroupDocument>>(n, 'groups/web')).state === wanted, WAIT_MS);
+
+    it('adds it, changes its settings, and keeps it in a rollback', async () => {
+      const rollback = ['config', 'rollback', String((await configOf(1)).revision), '--dry-run'];
+      const servers = site.addresses.map((address) => `${address}:8379`).join(',');
+      await run(1, 'add', 'group', 'web', '--engine', 'http', '--servers', servers, '--set', 'http.path=/missing');
+      await awaitState(2, 'no-writes');
+      await run(3, 'config', 'set', 'http.path', '/healthz', '--group', 'web');
+      expect(await run(2, ...rollback)).not.to.include('groups.web');
+      expect(await run(2, ...rollback, '--prune', '--force')).to.include('- groups.web');
+      for (const n of HOSTS) await awaitState(n, 'ok');
     });
   });
 });

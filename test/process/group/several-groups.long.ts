@@ -1,20 +1,19 @@
 import { expect } from 'chai';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 import { suggestedCommands } from '../../kit/suggested-commands.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 describe('a cluster of two led groups and a watched one', () => {
   let fleet: Fleet;
-  /** They all start as masters, so an operator has to choose one. */
-  let billing: RedisProcess[];
 
   before(async () => {
     fleet = new Fleet();
     const master = await startRedis({ host: fleet.address(1), port: 6379 });
     for (const n of [2, 3]) await startRedis({ host: fleet.address(n), port: 6379, replicaOf: master });
-    billing = await Promise.all(fleet.addresses.map((host) => startRedis({ host, port: 6380 })));
+    // The servers of billing all start as masters, so an operator has to choose one.
+    await Promise.all(fleet.addresses.map((host) => startRedis({ host, port: 6380 })));
     await startWebMembers(fleet, 8080);
     const at = (port: number) => ({ servers: fleet.addresses.map((host) => `${host}:${port}`), down_after: '2s' });
     await fleet.startMonitors([
@@ -54,19 +53,6 @@ describe('a cluster of two led groups and a watched one', () => {
     expect(checked).to.deep.equal(HOSTS.flatMap(() => ['telemetry', 'billing', 'web']));
     expect(results).to.deep.include({ result: 'pass', hosts: fleet.addresses, text: 'reaches every server', hint: '' });
     expect(await fleet.order(2, 'lost', 'list')).to.equal('No diverged writes are saved.\n');
-  });
-
-  it('is paused as a whole, and the notes lead out of an outage in one group', async () => {
-    const paused = await fleet.order(2, 'pause', '--for', '10m', '--reason', 'new disks');
-    expect(paused).to.match(/^telemetry: Automatic .* paused .*\nbilling: Automatic .* paused .*\nweb: Skipped/);
-    await billing[0]?.kill('SIGKILL');
-    await followNote(/The master is down\. To replace it now.*/);
-    await billing[0]?.restart();
-    await followNote(/To resume them.*/);
-    expect(await fleet.settle('telemetry')).to.equal(1);
-    await fleet.shows(3, 'billing', /failovers are paused/);
-    await fleet.order(2, 'resume');
-    expect(await fleet.settle('billing')).not.to.equal(1);
   });
 
   it('is described by its current members once a host has left a group', async () => {

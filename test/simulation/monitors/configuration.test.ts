@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { suggestedCommands } from '../../kit/suggested-commands.js';
@@ -18,8 +18,6 @@ describe('a cluster whose configuration changes while it runs', () => {
       `${count} live hosts`,
       async () => (await site.configuration(n)).hosts.filter(({ is_live }) => is_live).length === count,
     );
-  const awaitStatus = (n: number, text: string) =>
-    site.waitFor(`"${text}" in the status`, async () => (await site.ts(n, 'status')).stdout.includes(text));
 
   /** As Sentinel clients see it, which is what the running group uses. */
   async function downAfterOn(n: number): Promise<unknown> {
@@ -103,10 +101,31 @@ describe('a cluster whose configuration changes while it runs', () => {
       .and.include('parallel_syncs: 2');
   });
 
+  it('tells the second of two editors what has changed, and keeps its text', async () => {
+    const edit = (editor: string, ...args: string[]) =>
+      site.cluster.ts(3, ['config', 'edit', '--yes', '--monitor', site.address(1), ...args], { EDITOR: editor });
+    const marker = `${fileOf(3)}.edited`;
+    // The first change overtakes the edited text on its way to the monitor.
+    site.cluster.network.slowDown(3, 1, 500);
+    const second = edit(`touch '${marker}' && sed -i s/2MB/3MB/`);
+    await site.waitFor('the editor', () => existsSync(marker));
+    await site.run(2, 'config', 'unset', 'parallel_syncs');
+    const { stderr } = await second;
+    site.cluster.network.heal();
+    expect(stderr).to.include('[E_CONFLICT]').and.include('- groups.telemetry.parallel_syncs: 2');
+    const [, kept = ''] = /run: ts config edit (\S+)/.exec(stderr) ?? [];
+    expect(readFileSync(kept, 'utf8')).to.include('max_lag: 3MB');
+    const { stdout } = await edit('sed -i /parallel_syncs/d', kept);
+    expect(stdout).to.match(/^~ groups\.telemetry\.max_lag: 2MB -> 3MB\nRevision/);
+  });
+
   it('shows a file that differs, with a command that applies it', async () => {
     const original = readFileSync(fileOf(2), 'utf8');
     site.host(2).writeFile('quorate.yaml', original.replace('down_after: 5s', 'down_after: 6s'));
-    await awaitStatus(3, `On m2, ${fileOf(2)} differs from the cluster configuration in groups.telemetry.down_after`);
+    await site.waitForStatus(
+      3,
+      `On m2, ${fileOf(2)} differs from the cluster configuration in groups.telemetry.down_after`,
+    );
     const { code, stdout } = await site.ts(3, 'status');
     expect([code, await downAfterOn(2)]).to.deep.equal([1, '5000']);
     await site.run(2, ...(/run: ts (config apply \S+)/.exec(stdout)?.[1]?.split(' ') ?? []));
