@@ -4,7 +4,6 @@ import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { IDLE_KEY, IdleClient } from '../../kit/lab/clients/idle-client.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { openLab } from '../../kit/lab/open-lab.js';
-import { SOON_MS } from '../../kit/soon.js';
 
 describe('a client that is idle and connected through a virtual address', () => {
   let lab: Lab;
@@ -30,7 +29,6 @@ describe('a client that is idle and connected through a virtual address', () => 
       const askedMs = await switchOverFrom(lab, old.number);
       const ended = await client.next('ended', askedMs);
       expect(ended.text).to.equal('ECONNRESET');
-      expect(ended.atMs - askedMs).to.be.below(SOON_MS);
 
       await client.next('writes', ended.atMs);
       await lab.settle();

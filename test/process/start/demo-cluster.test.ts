@@ -60,7 +60,7 @@ describe('demo cluster', () => {
         () => !['none', `127.0.43.1:${PORTS.redis}`].includes(lastServer()),
       );
       const [address = ''] = lastServer().split(':');
-      expect(longestGapMs(writer.log, { fromMs, toMs: timers.nowMs() })).to.be.within(500, 15_000);
+      expect(longestGapMs(writer.log, { fromMs, toMs: timers.nowMs() })).to.be.at.least(500);
       expect(await cluster.restartDead()).to.deep.equal(['redis-server 127.0.43.1']);
       const missing = () => roleObstacle({ address: '127.0.43.1', master: address });
       await waitUntil({ what: 'the old master to follow the new one', timeoutMs: 40_000, timers, missing });

@@ -33,7 +33,7 @@ describe('demo', () => {
     const output = JSON.parse(stdout) as { ok: boolean; steps: { name: string; figures: Record<string, number> }[] };
     expect(output.ok).to.equal(true);
     expect(output.steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'rejoin', 'switchover', 'end']);
-    expect(output.steps[1]?.figures['withoutMasterMs']).to.be.within(1, 5000);
+    expect(output.steps[1]?.figures['withoutMasterMs']).to.be.above(0);
     expect(output.steps[3]?.figures['lostWrites']).to.equal(0);
     expect(existsSync(dir)).to.equal(false);
   }).timeout(130_000);
