@@ -5,11 +5,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
+import { ROOT } from './root.js';
 import type { World } from './simulator/world/world.js';
 import { startHttpBed } from '../test/kit/monitor/http-bed.js';
 import { NOW_UNIX_MS } from '../test/kit/monitor/sample-snapshot.js';
 import { play, stage, type Scene, type Script } from '../test/kit/monitor/scenes.js';
-import { ROOT } from '../test/kit/source/source-tree.js';
 import { startBrowser } from '../test/kit/browser.js';
 
 const FOLDER = join(ROOT, 'docs/guides/page');

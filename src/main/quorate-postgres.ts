@@ -14,6 +14,7 @@ import { ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, workDirOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/host/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
+import { nodeFileSystem } from '../platform/files/file-system.js';
 import { createLog, type Log } from '../platform/log.js';
 import { stampOf } from '../platform/files/stamp.js';
 import { asUser } from '../platform/users.js';
@@ -152,7 +153,7 @@ async function followFile(file: string, onChange: (text: string) => void): Promi
 function addressBookOf(config: MonitorConfig, current: () => MonitorConfig, log: Log): AddressBook {
   const [local] = localServersOf(config);
   const file = local && join(workDirOf(local.postgres), 'addresses.json');
-  return new AddressBook({ self: config, hosts: () => hostsIn(current()), file, timers, log });
+  return new AddressBook({ fs: nodeFileSystem, self: config, hosts: () => hostsIn(current()), file, timers, log });
 }
 
 function localServersOf({ address, groups }: MonitorConfig) {

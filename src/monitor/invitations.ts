@@ -23,7 +23,7 @@ import type { Keyring } from '../store/keyring.js';
 
 export interface InvitationsOptions {
   readonly file: string;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
   readonly members: () => MembersDocument;
   /** The hosts whose monitors are connected. */
   readonly running: () => string[];

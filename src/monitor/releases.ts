@@ -16,7 +16,7 @@ import { likelyEngine } from '../engines/registry.js';
 import type { TopicMessage } from '../net/peers/message-codec.js';
 import { errorCode, errorMessage } from '../platform/errors.js';
 import { DurableFile } from '../platform/files/durable-file.js';
-import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import type { Log } from '../platform/log.js';
 import { createMutex } from '../platform/mutex.js';
 import type { Cancel, Timers } from '../platform/timers.js';
@@ -31,7 +31,7 @@ import {
 export interface ReleasesOptions {
   readonly self: MonitorId;
   readonly file: string;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
   readonly hosts: () => readonly MonitorId[];
   /** The latest revision that is on this host's disk. */
   readonly durableRevision: () => number;
@@ -215,7 +215,7 @@ export class Releases {
 
   /** Saves the records, and reports them. False if the disk has failed. */
   async #record(revision: number): Promise<boolean> {
-    const { self, file, fs = nodeFileSystem, groupStateOf, onRecorded } = this.#options;
+    const { self, file, fs, groupStateOf, onRecorded } = this.#options;
     const fresh = this.#releases.filter(({ isRecorded }) => !isRecorded);
     for (const { record } of fresh) record.last = lastStateOf(groupStateOf(record.key));
     const text = this.#text();

@@ -1,6 +1,6 @@
 // A monitor's persistent state: locked against other processes, with coalesced durable writes.
 
-import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
+import type { FileSystem } from '../platform/files/file-system.js';
 import { CoalescingWriter } from '../platform/files/coalescing-writer.js';
 import { acquireLock } from './lock.js';
 import { unreadableError } from './state-errors.js';
@@ -28,7 +28,7 @@ export interface StoreOptions {
   readonly file: string;
   readonly lockFile: string;
   readonly newRunId: () => string;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
 }
 
 /**
@@ -36,7 +36,7 @@ export interface StoreOptions {
  * the first write retries and reports any failure.
  * @throws AppError E_STATE_LOCKED, E_STATE_UNREADABLE, E_STATE_FOREIGN, E_STATE_LEVEL
  */
-export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem }: StoreOptions): Promise<Store> {
+export async function openStore({ file, lockFile, newRunId, fs }: StoreOptions): Promise<Store> {
   let lock = await acquireLock(fs, lockFile);
   const read = await readState(fs, file).catch(async (error: unknown) => {
     await lock?.release();

@@ -3,9 +3,9 @@
 import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROOT } from '../../tools/root.js';
 import { buildNextRelease } from '../kit/next-release.js';
 import { runCommand } from '../kit/run-command.js';
-import { ROOT } from '../kit/source/source-tree.js';
 
 const BUILD_TIMEOUT_MS = 600_000;
 const BUILT = new Map<string, Promise<string>>();
@@ -28,7 +28,7 @@ export function nextPackage(): Promise<string> {
 async function buildNext(): Promise<string> {
   const tree = temporaryDirectory();
   await buildNextRelease(tree);
-  for (const part of ['tools/package', 'src', 'sentinel', 'package-lock.json'])
+  for (const part of ['tools/package', 'tools/root.ts', 'src', 'sentinel', 'package-lock.json'])
     cpSync(join(ROOT, part), join(tree, part), { recursive: true });
   cpSync(join(tree, 'dist/src/platform/version.js'), join(tree, 'src/platform/version.ts'));
   return build('node --import tsx tools/package/main.ts --format deb', tree);

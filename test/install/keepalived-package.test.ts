@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join, normalize } from 'node:path';
 import { expect } from 'chai';
+import { ROOT } from '../../tools/root.js';
 import { fencedBlocks } from '../kit/source/markdown.js';
-import { ROOT } from '../kit/source/source-tree.js';
 
 const PACKAGE = 'packages/keepalived-conf';
 const TIMEOUT_MS = 60_000;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readVersion } from '../../src/platform/files/package-file.js';
 import { LEVELS } from '../../src/platform/version.js';
-import { ROOT } from './source/source-tree.js';
+import { ROOT } from '../../tools/root.js';
 
 export const NEXT_LEVEL = LEVELS.newest + 1;
 

@@ -4,8 +4,9 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../src/cli/sections.js';
 import { flagsOf } from '../../src/cli/commands/definition.js';
 import { loadConfig } from '../../src/config/load.js';
+import { ROOT } from '../../tools/root.js';
 import { fencedBlocks, headingIds, inlineCode, linksOf } from '../kit/source/markdown.js';
-import { ROOT, listFiles, readText } from '../kit/source/source-tree.js';
+import { listFiles, readText } from '../kit/source/source-tree.js';
 
 const PAGES = listFiles('.', '.md').map((path) => ({ path: normalize(path), text: readText(path) }));
 /** Every file that a configuration names exists here. */

@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT, readText } from '../kit/source/source-tree.js';
+import { ROOT } from '../../tools/root.js';
+import { readText } from '../kit/source/source-tree.js';
 
 describe('the scripts in bin/', () => {
   const paths = readdirSync(join(ROOT, 'bin')).map((name) => `bin/${name}`);

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { expect } from 'chai';
+import { ROOT } from '../../tools/root.js';
 import { inlineCode } from '../kit/source/markdown.js';
 import { findCycle, importsOf, targetsOf } from '../kit/source/source-imports.js';
 import { functionsOf } from '../kit/source/source-functions.js';
-import { ROOT, listFiles, placesOf, readSources, readText, type SourceFile } from '../kit/source/source-tree.js';
+import { listFiles, placesOf, readSources, readText, type SourceFile } from '../kit/source/source-tree.js';
 
 const CORE = readSources('sentinel');
 const SHELL = [...readSources('src'), ...readSources('packages')];

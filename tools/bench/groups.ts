@@ -16,7 +16,7 @@ import { waitFor } from '../../test/kit/wait-for.js';
 import { startWebMembers } from '../../test/kit/fleet/web-members.js';
 import { Work } from '../../test/kit/fleet/work.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
-import { ROOT } from '../../test/kit/source/source-tree.js';
+import { ROOT } from '../root.js';
 import { median } from './report.js';
 import { cpuMs } from './process-usage.js';
 

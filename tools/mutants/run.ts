@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Command, Option } from 'commander';
+import { ROOT } from '../root.js';
 import { failedSeed } from './by-seeds.js';
 import { failedTest } from './by-tests.js';
 import { MUTANTS, type Mutant } from './mutants.js';
@@ -46,13 +46,12 @@ process.exitCode = detectors.every(({ detected, min }) => detected >= min) ? 0 :
 
 /** The copy is removed when the process ends. */
 function copyProject(): string {
-  const root = fileURLToPath(new URL('../..', import.meta.url));
   const copy = mkdtempSync(join(tmpdir(), 'quorate-mutants-'));
   process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
   process.once('SIGINT', () => process.exit(130));
-  const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: root, encoding: 'utf8' });
-  for (const file of files.trim().split('\n')) cpSync(join(root, file), join(copy, file), { recursive: true });
-  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+  const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' });
+  for (const file of files.trim().split('\n')) cpSync(join(ROOT, file), join(copy, file), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
   return copy;
 }
 

@@ -3,10 +3,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import * as z from 'zod';
-
-export const CHECKOUT = fileURLToPath(new URL('../../', import.meta.url));
+import { ROOT } from '../root.js';
 
 export const SUMMARY = 'high-availability supervisor for Redis, PostgreSQL and more';
 export const DESCRIPTION = [
@@ -26,7 +24,7 @@ export function readManifest(): z.infer<typeof MANIFEST> {
 }
 
 export function readSource(path: string): string {
-  return readFileSync(join(CHECKOUT, path), 'utf8');
+  return readFileSync(join(ROOT, path), 'utf8');
 }
 
 /** The name, version and license text of every runtime dependency. The programs are bundled from these. */
@@ -34,7 +32,7 @@ export function libraryLicenses(): string {
   const { packages } = LOCK.parse(JSON.parse(readSource('package-lock.json')));
   return Object.entries(packages)
     .filter(([path, { dev, link }]) => path.startsWith('node_modules/') && !dev && !link)
-    .filter(([path]) => existsSync(join(CHECKOUT, path, 'package.json')))
+    .filter(([path]) => existsSync(join(ROOT, path, 'package.json')))
     .map(([path]) => {
       const { name, version, license } = LIBRARY.parse(JSON.parse(readSource(`${path}/package.json`)));
       return `${name} ${version} (${license})\n\n${licenseTextOf(path).trim()}\n`;
@@ -44,7 +42,7 @@ export function libraryLicenses(): string {
 
 /** Some libraries have their license only as the last section of the README. */
 function licenseTextOf(path: string): string {
-  const names = readdirSync(join(CHECKOUT, path));
+  const names = readdirSync(join(ROOT, path));
   const textsOf = (pattern: RegExp) =>
     names.filter((name) => pattern.test(name)).map((name) => readSource(`${path}/${name}`));
   const own = textsOf(/^(?:licen[cs]e|copying|notice)/i);
@@ -56,7 +54,7 @@ export function runTool(program: string, args: readonly string[]): void {
   const run = () => spawnSync(program, args, { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
   let result = run();
   if (result.error !== undefined) {
-    spawnSync(process.execPath, [join(CHECKOUT, 'bin/setup'), 'package'], { stdio: 'inherit' });
+    spawnSync(process.execPath, [join(ROOT, 'bin/setup'), 'package'], { stdio: 'inherit' });
     result = run();
   }
   if (result.error !== undefined) throw new Error(`cannot run ${program}: install it, or choose another --format`);

@@ -3,7 +3,8 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { CHECKOUT, runTool } from './checkout.js';
+import { ROOT } from '../root.js';
+import { runTool } from './checkout.js';
 import { writeTree, type Build } from './tree.js';
 
 const DEBIAN = 'docker.io/library/debian:12-slim';
@@ -15,7 +16,7 @@ export function buildImage(build: Build): string {
   writeTree(join(stage, 'tree'), build);
   const tag = `quorate:${version}`;
   const base = ['--build-arg', `BASE_IMAGE=${build.baseImage ?? debianImage(build)}`];
-  const sources = ['--build-context', `build=${stage}`, '--file', join(CHECKOUT, 'docker/Dockerfile'), stage];
+  const sources = ['--build-context', `build=${stage}`, '--file', join(ROOT, 'docker/Dockerfile'), stage];
   // With this isolation the build also works where containers cannot be started.
   runTool('podman', ['build', '--isolation=chroot', `--arch=${node.arch}`, '--tag', tag, ...base, ...sources]);
   const file = join(output, `quorate_${version}_${node.arch}.image.tar`);

@@ -2,7 +2,8 @@
 
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { CHECKOUT, readManifest } from './checkout.js';
+import { ROOT } from '../root.js';
+import { readManifest } from './checkout.js';
 import { ARCHITECTURES, readNode, type Architecture, type NodeBinary } from './node-binary.js';
 
 export const HELP = `Usage: npm run package -- [options]
@@ -47,7 +48,7 @@ export function readOptions(args: readonly string[], cwd: string): PackageOption
       node: { type: 'string', multiple: true, default: [process.execPath] },
       'node-license': { type: 'string' },
       arch: { type: 'string' },
-      output: { type: 'string', default: join(CHECKOUT, 'dist/packages') },
+      output: { type: 'string', default: join(ROOT, 'dist/packages') },
       'set-version': { type: 'string', default: readManifest().version },
       'base-image': { type: 'string' },
       fast: { type: 'boolean', default: false },

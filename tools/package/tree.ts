@@ -6,7 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { renderCompletion } from '../../src/cli/completion.js';
 import { COMMANDS } from '../../src/cli/sections.js';
 import { LEVELS } from '../../src/platform/version.js';
-import { CHECKOUT, libraryLicenses, readSource } from './checkout.js';
+import { ROOT } from '../root.js';
+import { libraryLicenses, readSource } from './checkout.js';
 import { commandManual, monitorManual } from './manual.js';
 import type { NodeBinary } from './node-binary.js';
 import type { PackageOptions } from './options.js';
@@ -38,7 +39,7 @@ export function writeTree(tree: string, { node, version }: Build): void {
   const link = (path: string, target: string) => symlinkSync(target, withParent(join(tree, path)));
 
   copy(node.file, join(tree, HOME, 'node'));
-  for (const path of RUNTIME) copy(join(CHECKOUT, path), join(tree, HOME, path));
+  for (const path of RUNTIME) copy(join(ROOT, path), join(tree, HOME, path));
   write(`${HOME}/package.json`, `${JSON.stringify({ name: 'quorate', version, type: 'module' })}\n`);
   for (const name of programNames()) {
     const text = readSource(`bin/${name}`).replace(/^#!\/usr\/bin\/env (?:-S )?node/, `#!/${HOME}/node`);
@@ -46,7 +47,7 @@ export function writeTree(tree: string, { node, version }: Build): void {
   }
   for (const name of ['quorate', 'quorated']) link(`usr/bin/${name}`, `../lib/quorate/bin/${name}`);
 
-  copy(join(CHECKOUT, 'conf/systemd'), join(tree, 'usr/lib/systemd/system'));
+  copy(join(ROOT, 'conf/systemd'), join(tree, 'usr/lib/systemd/system'));
   write('usr/lib/sysusers.d/quorate.conf', 'u quorate - "Quorate monitor" /var/lib/quorate\n');
 
   write('usr/share/man/man1/quorate.1.gz', compress(commandManual(version)));
@@ -59,7 +60,7 @@ export function writeTree(tree: string, { node, version }: Build): void {
   for (const shell of ['bash', 'zsh']) write(`${HOME}/completions/ts.${shell}`, renderCompletion(shell, COMMANDS));
 
   for (const path of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs'])
-    copy(join(CHECKOUT, path), join(tree, DOCS, path));
+    copy(join(ROOT, path), join(tree, DOCS, path));
   link(`${DOCS}/conf`, '../../../lib/quorate/conf');
   write(`${DOCS}/copyright`, `${readSource('LICENSE')}\n${OTHER_LICENSES}`);
   copy(node.licenseFile, join(tree, HOME, 'licenses/node.txt'));
@@ -73,7 +74,7 @@ and licenses are in /${HOME}/licenses.
 
 /** The files of `bin/` that are shipped. */
 export function programNames(): readonly string[] {
-  return readdirSync(join(CHECKOUT, 'bin')).filter((name) => !CHECKOUT_ONLY.includes(name));
+  return readdirSync(join(ROOT, 'bin')).filter((name) => !CHECKOUT_ONLY.includes(name));
 }
 
 /** A script for the package manager: the shared functions, and `body`, which calls them. */

@@ -2,7 +2,7 @@
 
 import { errorCode } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
-import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
 import { parseJson } from '../../platform/json.js';
 import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
@@ -26,7 +26,7 @@ export interface EventFileOptions {
   readonly file: string;
   readonly log: Pick<Log, 'warn'>;
   readonly timers: Timers;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
 }
 
 const READ_LIMIT_BYTES = 256 * 1024 * 1024;
@@ -38,7 +38,7 @@ const MIN_LINES = 2000;
  * carried over to a new one.
  */
 export async function openEventFile(options: EventFileOptions): Promise<EventFile> {
-  const { file, log, timers, fs = nodeFileSystem } = options;
+  const { file, log, timers, fs } = options;
   const { entries, isIntact } = await readEntries(fs, file, log);
   const durable = new DurableFile({ fs, file });
   const limitedLog = new RateLimitedLog({ log, timers });

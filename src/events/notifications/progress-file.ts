@@ -3,7 +3,7 @@
 import * as z from 'zod/mini';
 import { errorCode } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
-import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
 import { CoalescingWriter } from '../../platform/files/coalescing-writer.js';
 import type { Log } from '../../platform/log.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
@@ -27,7 +27,7 @@ export interface ProgressFileOptions {
   readonly file: string;
   readonly log: Pick<Log, 'warn'>;
   readonly timers: Timers;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
 }
 
 /** Writes are infrequent so that they do not delay votes. After a crash, events from this window may be resent. */
@@ -43,7 +43,7 @@ const fileSchema: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.strin
 
 /** If the file is corrupt, only new events are sent. */
 export async function openProgressFile(options: ProgressFileOptions): Promise<ProgressFile> {
-  const { file, log, timers, fs = nodeFileSystem } = options;
+  const { file, log, timers, fs } = options;
   const limitedLog = new RateLimitedLog({ log, timers });
   const durable = new DurableFile({ fs, file });
   const writer = new CoalescingWriter(async (done: AllDone) => {

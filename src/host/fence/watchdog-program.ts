@@ -4,7 +4,6 @@ import type { ServerId, WatchdogCommand } from '../../../sentinel/index.js';
 import { listenerOf, type ThisHost } from '../../platform/endpoint/resolver.js';
 import type { Log } from '../../platform/log.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { uptimeAfter as systemUptimeAfter } from '../../platform/processes/uptime.js';
 import type { Timers } from '../../platform/timers.js';
 import { BatchQueue } from './batch-queue.js';
 import { outcomeOf, outcomesOf, type FenceOutcome } from './method.js';
@@ -21,8 +20,8 @@ export interface WatchdogProgramOptions {
   /** Only for `quorate-watchdog`. */
   readonly device?: string;
   readonly timers: Timers;
-  /** Default: reads /proc/uptime. */
-  readonly uptimeAfter?: (afterMs: number) => string;
+  /** Returns seconds since boot. */
+  readonly uptimeAfter: (afterMs: number) => string;
 }
 
 export const REQUEST_MS = 2000;
@@ -78,7 +77,7 @@ export class WatchdogProgram {
 
   /** Times are absolute, so a delayed request cannot extend a lease. Each applies to the servers before it. */
   #requestOf(kind: WatchdogCommand['kind'], commands: readonly WatchdogCommand[]): string {
-    const { self, device, timers, uptimeAfter = systemUptimeAfter } = this.#options;
+    const { self, device, timers, uptimeAfter } = this.#options;
     // In this order, a pause between the two readings makes the times earlier.
     const uptimeSeconds = Number(uptimeAfter(0));
     const nowMs = timers.nowMs();

@@ -38,7 +38,7 @@ const MAX_SENT = 600;
 export interface BackupReportsOptions {
   readonly self: MonitorId;
   readonly file: string;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
   readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
   readonly log: Log;
 }

@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { addressesOf, targetOf, type Resolving } from '../../platform/endpoint/resolver.js';
-import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
 export interface ConnectorOptions extends Resolving {
@@ -11,7 +11,7 @@ export interface ConnectorOptions extends Resolving {
   readonly localAddress: string | null;
   /** Null: links are not encrypted. */
   readonly tls: Pick<MonitorTls, 'call' | 'settings'> | null;
-  readonly tcp?: Tcp;
+  readonly tcp: Tcp;
 }
 
 export interface Connector {
@@ -22,7 +22,7 @@ export interface Connector {
   needsTls(isEncrypted: boolean): boolean;
 }
 
-export function createConnector({ localAddress, tls, resolver, tcp = nodeTcp }: ConnectorOptions): Connector {
+export function createConnector({ localAddress, tls, resolver, tcp }: ConnectorOptions): Connector {
   return {
     open: (address) => {
       // Peers reserve handshake slots by address, so the kernel must not choose another source address.

@@ -12,7 +12,7 @@ import type { Identity } from './handshake/greeting.js';
 
 export interface MachinesOptions {
   readonly file: string;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
   /** The longest lease that this monitor may have promised. */
   readonly leaseMs: () => number;
   readonly timers: Timers;

@@ -21,7 +21,7 @@ export interface AddressBookOptions {
   readonly hosts: () => readonly string[];
   /** Where the answers are kept. Without it they last as long as the process. */
   readonly file?: string | undefined;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
   readonly timers: Timers;
   readonly log?: Pick<Log, 'info' | 'warn'>;
   /** Called when the result of `failures` may have changed. */

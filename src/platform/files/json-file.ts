@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import type * as z from 'zod/mini';
 import { CoalescingWriter } from './coalescing-writer.js';
 import { DurableFile } from './durable-file.js';
-import { nodeFileSystem, type FileSystem } from './file-system.js';
+import type { FileSystem } from './file-system.js';
 
 export interface JsonFileOptions<T> {
   readonly file: string;
-  readonly fs?: FileSystem | undefined;
+  readonly fs: FileSystem;
   readonly schema: z.ZodMiniType<T>;
   /** Called for the first of consecutive failures to save. */
   readonly onError: (error: unknown) => void;
@@ -54,7 +54,7 @@ export class JsonFile<T> {
   }
 
   async #write(value: T): Promise<void> {
-    const { fs = nodeFileSystem, file } = this.#options;
+    const { fs, file } = this.#options;
     const durable = new DurableFile({ fs, file });
     try {
       await durable.prepare();

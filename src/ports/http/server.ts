@@ -5,7 +5,7 @@ import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
-import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
 import { AppError, errorCode, errorMessage } from '../../platform/errors.js';
@@ -25,7 +25,7 @@ export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   /** The file descriptors that the groups do not need. */
   readonly spareDescriptors?: () => number;
   readonly nowUnixMs?: () => number;
-  readonly tcp?: Tcp;
+  readonly tcp: Tcp;
 }
 
 export interface HttpServer {
@@ -38,13 +38,13 @@ export interface HttpServer {
 }
 
 export function createHttpServer(given: HttpServerOptions): HttpServer {
-  const { host, port, nowUnixMs = Date.now, tcp = nodeTcp, ...options } = given;
+  const { host, port, nowUnixMs = Date.now, tcp, ...options } = given;
   const server = createServer(
     { ...LIMITS, noDelay: false, requireHostHeader: false },
     createApp({ ...options, nowUnixMs }),
   );
   server.maxHeadersCount = 64;
-  const closeConnections = interceptConnections(server, options);
+  const closeConnections = interceptConnections(server, given);
   server.on('clientError', (cause, socket) => handleClientError(cause, socket, options.limits));
   server.on('connect', (_request, socket) => refuse(socket, NOT_A_PROXY));
   server.on('checkExpectation', (_request, response) => refuseRequest(response, 417, 'unsupported Expect header'));

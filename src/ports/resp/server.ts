@@ -10,7 +10,7 @@ import { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-limits.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
-import { nodeTcp, type Tcp } from '../../platform/endpoint/tcp.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
 import { AppError, errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import type { Supervisor } from '../../api/supervisor.js';
@@ -51,7 +51,7 @@ export interface RespServerOptions {
   readonly log: Log;
   readonly timers: Timers;
   readonly nowUnixMs?: () => number;
-  readonly tcp?: Tcp;
+  readonly tcp: Tcp;
   /** Concurrent connections, in total and per sender. */
   readonly maxClients?: number;
   readonly maxClientsPerSender?: number;
@@ -105,7 +105,7 @@ export class RespServer {
 
   /** Rejects with E_PORT_IN_USE or E_LISTEN. */
   async listen(): Promise<void> {
-    const { supervisor, host, port, log, tcp = nodeTcp } = this.#options;
+    const { supervisor, host, port, log, tcp } = this.#options;
     await tcp.listen(this.#server, { host, port }).catch((cause: unknown) => {
       throw bindError(cause, joinAddress(host, port));
     });

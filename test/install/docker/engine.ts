@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readNode } from '../../../tools/package/node-binary.js';
+import { ROOT } from '../../../tools/root.js';
 import { runCommand } from '../../kit/run-command.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const MAKE_TIMEOUT_MS = 900_000;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import { ROOT } from '../../../tools/root.js';
 import { monitorImage, Release } from '../../kit/kubernetes/release.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { guideSteps } from '../guide-steps.js';
 import { useCluster } from './use-cluster.js';
 

@@ -10,10 +10,10 @@ import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ts } from '../process/programs.js';
-import { ROOT } from '../source/source-tree.js';
 import { waitFor } from '../wait-for.js';
 
 export const HOSTS = [1, 2, 3] as const;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import { ROOT } from '../../../tools/root.js';
 import type { Certificates } from '../certificates.js';
 import { runCommand } from '../run-command.js';
-import { ROOT } from '../source/source-tree.js';
 import { HOSTS, type Fleet } from './fleet.js';
 
 export const GALERA_LOGIN = { user: 'quorate', password: 'the secret of the fleet' };

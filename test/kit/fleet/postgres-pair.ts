@@ -6,7 +6,7 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { findPostgres, PostgresHost, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { writeRows } from '../../../tools/local-hosts/postgres/row-writer.js';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
-import { ROOT } from '../source/source-tree.js';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../wait-for.js';
 import type { Fleet } from './fleet.js';
 

@@ -17,11 +17,11 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../src/platform/errors.js';
+import { ROOT } from '../../../tools/root.js';
 import { cgroupObstacle } from '../lab/hosts/permission.js';
 import { TOOL_PATH } from '../lab/hosts/system-tool.js';
 import { runCommand } from '../run-command.js';
 import { installPackages } from '../servers/conda-forge.js';
-import { ROOT } from '../source/source-tree.js';
 import { waitFor } from '../wait-for.js';
 
 const NODES = [1, 2, 3] as const;

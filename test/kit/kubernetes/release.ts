@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readVersion } from '../../../src/platform/files/package-file.js';
-import { ROOT } from '../source/source-tree.js';
+import { ROOT } from '../../../tools/root.js';
 import type { KubernetesCluster } from './cluster.js';
 import { SETTLE_MS, StatefulSet, type Pod } from './stateful-set.js';
 

@@ -2,6 +2,7 @@
 
 import { request as startRequest } from 'node:http';
 import { createConnection } from 'node:net';
+import { nodeTcp } from '../../../src/platform/endpoint/tcp.js';
 import { createHttpServer, type HttpServer } from '../../../src/ports/http/server.js';
 import type { Scheduler } from '../../../src/net/client-limits/scheduler.js';
 import { systemTimers } from '../../../src/platform/timers.js';
@@ -35,6 +36,7 @@ export async function startHttpBed(
   const { scheduler, lag, ...standard } = createReception();
   const reception = { ...standard, scheduler: options.scheduler ?? scheduler, lag: options.lag ?? lag };
   const server = createHttpServer({
+    tcp: nodeTcp,
     ...reception,
     supervisor,
     host,

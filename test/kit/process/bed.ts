@@ -6,8 +6,8 @@ import { PORTS } from '../../../tools/local-hosts/free-ports.js';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../wait-for.js';
-import { ROOT } from './programs.js';
 import { GROUP, Site } from './site.js';
 
 /** The password for RESP commands that change something. */

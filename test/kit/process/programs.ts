@@ -3,10 +3,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { ROOT } from '../../../tools/root.js';
 import { runTs } from '../run-ts.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-
-export const ROOT = new URL('../../..', import.meta.url).pathname;
 
 /** Runs the program `ts` in this process. */
 export async function ts(...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {

@@ -11,10 +11,11 @@ import type { ConfigDocument } from '../../../src/api/config.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { readLogLines } from '../log-lines.js';
 import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';
 import { waitFor } from '../wait-for.js';
-import { ROOT, ts } from './programs.js';
+import { ts } from './programs.js';
 
 export const GROUP = 'telemetry';
 /** The default, and also the lease. A fence must succeed within a tenth of it, although other tests share the processors. */

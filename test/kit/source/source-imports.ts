@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ROOT, type SourceFile } from './source-tree.js';
+import { ROOT } from '../../../tools/root.js';
+import { type SourceFile } from './source-tree.js';
 
 /** The specifiers that a file imports or re-exports, including type-only ones. */
 export function importsOf({ text, code }: SourceFile): string[] {

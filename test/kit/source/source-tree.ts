@@ -2,10 +2,8 @@
 
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from '../../../tools/root.js';
 import { maskSource } from './source-mask.js';
-
-export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
 export interface SourceFile {
   /** Relative to the root of the project. */

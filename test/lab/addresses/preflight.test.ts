@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../kit/source/source-tree.js';
+import { ROOT } from '../../../tools/root.js';
 import { namespaceName, removeLab } from '../../kit/lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { APP, PostgresHost, findPostgres } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
 import { startMongods } from '../../kit/fleet/mongo-set.js';
 import { RABBIT_LOGIN, RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
@@ -10,7 +11,6 @@ import { Volumes } from '../../kit/fleet/volumes.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { Work } from '../../kit/fleet/work.js';
 import { MONGOD_BIN } from '../../kit/servers/conda-forge.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const ADDRESSES = { database: '10.0.0.100', volume: '10.0.0.101', telemetry: '10.0.0.102' };

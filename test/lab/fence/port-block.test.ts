@@ -182,7 +182,7 @@ describe('a port block', function () {
         // A loaded machine may need longer than a monitor would wait.
         return () => ({ ask: (line: string) => program.ask(line, 20_000) });
       };
-      return new WatchdogProgram({ open: instance(), openForRenewals: instance(), timers });
+      return new WatchdogProgram({ uptimeAfter, open: instance(), openForRenewals: instance(), timers });
     };
     const start = async (servers = [server]) => {
       const options = { program: programOn(), timers, log: listLog([]) };

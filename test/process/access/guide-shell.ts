@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { QuorateSettings } from '../../../tools/local-hosts/monitor-process.js';
+import { ROOT } from '../../../tools/root.js';
 import { readText } from '../../kit/source/source-tree.js';
-import { ROOT } from '../../kit/process/programs.js';
 import type { Site } from '../../kit/process/site.js';
 
 /** The commands that the guides use. Each host is a directory: `ssh` runs a command there, `systemctl` signals the monitor. */

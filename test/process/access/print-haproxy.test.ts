@@ -7,11 +7,11 @@ import { pipeline } from 'node:stream';
 import { createServer } from 'node:tls';
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
+import { ROOT } from '../../../tools/root.js';
 import { makeCertificates } from '../../kit/certificates.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { runCommand } from '../../kit/run-command.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { ts } from '../../unit/cli/ts-bed.js';
 
 const MONITORS = ['10.0.0.5', '10.0.0.6', '10.0.0.7', '[fd00::8]', '[fd00::9]'];

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 import { successorOf } from '../../kit/process/successor.js';
 

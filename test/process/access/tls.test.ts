@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
+import { ROOT } from '../../../tools/root.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
-import { ROOT } from '../../kit/process/programs.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { successorOf } from '../../kit/process/successor.js';

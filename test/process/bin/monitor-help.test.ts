@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { shortages } from '../../../src/host/resources.js';
-import { ROOT } from '../../kit/source/source-tree.js';
+import { ROOT } from '../../../tools/root.js';
 
 describe('quorated', () => {
   it('starts, and prints its help', () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../kit/source/source-tree.js';
+import { ROOT } from '../../../tools/root.js';
 
 describe('with a version of Node that is too old', () => {
   const pretend = "Object.defineProperty(process.versions, 'node', { value: '18.20.4' })";

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect } from 'chai';
 import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
+import { ROOT } from '../../../tools/root.js';
 import { runMocha } from '../../../tools/test/mocha.js';
 import type { Mode } from '../../../tools/test/suites.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const HOUR_MS = 3_600_000;

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
 import { Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { waitFor } from '../../kit/wait-for.js';

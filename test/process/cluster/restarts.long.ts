@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
+import { ROOT } from '../../../tools/root.js';
 import { Fleet } from '../../kit/fleet/fleet.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const WAIT_MS = 30_000;

@@ -2,7 +2,8 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync }
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ConfigDocument } from '../../../src/api/config.js';
-import { ROOT, ts as runTs } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
+import { ts as runTs } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { runCommand } from '../../kit/run-command.js';

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readPosition } from '../../../src/engines/galera/position.js';
+import { ROOT } from '../../../tools/root.js';
 import { runCommand } from '../../kit/run-command.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 
 const UUID = '5f2c91d0-0000-11f1-8000-000000000001';
 

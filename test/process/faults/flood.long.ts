@@ -5,9 +5,9 @@ import { countRedirects } from '../../../tools/local-hosts/writer/write-log.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { residentMb } from '../../../tools/bench/process-usage.js';
 import { tryFuzz } from '../../../tools/fuzz/trial.js';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
-import { ROOT } from '../../kit/process/programs.js';
 
 describe('unauthenticated clients that flood every monitor', () => {
   let bed: Bed;

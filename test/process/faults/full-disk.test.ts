@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { epoch, type DurableRecord } from '../../../sentinel/index.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { openStore } from '../../../src/store/store.js';
 
 const recordsOf = (promised: number, groups = 1): ReadonlyMap<string, DurableRecord> => {
@@ -32,7 +33,8 @@ describe('the store on a real, failing disk', () => {
   });
 
   const file = () => join(disk, 'state.json');
-  const open = () => openStore({ file: file(), lockFile: join(disk, 'lock'), newRunId: () => 'a'.repeat(40) });
+  const open = () =>
+    openStore({ fs: nodeFileSystem, file: file(), lockFile: join(disk, 'lock'), newRunId: () => 'a'.repeat(40) });
   const rejected = (attempt: Promise<unknown>) =>
     attempt.then(
       () => expect.fail('the write succeeded'),

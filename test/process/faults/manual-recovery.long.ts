@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { ROOT } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 
 describe('manual recovery when Quorate cannot decide', function () {

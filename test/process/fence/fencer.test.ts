@@ -5,12 +5,13 @@ import { Watchdog } from '../../../src/host/fence/watchdog.js';
 import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import type { LineCoprocess } from '../../../src/platform/processes/coprocess.js';
+import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { answered, done, notDone } from '../../kit/contract/engine-contract.js';
 import { listLog } from '../../kit/list-log.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { FencerBed, limitsOf } from './fencer-bed.js';
 
@@ -21,7 +22,7 @@ const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS, lastResort: 'kill'
 function watchdogOf({ id }: RedisProcess, reply: string, device?: string): Watchdog {
   const timers = systemTimers;
   const ask = () => Promise.resolve({ isAnswered: true, line: reply } as const);
-  const program = new WatchdogProgram({ open: () => ({ ask }), timers, ...(device && { device }) });
+  const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers, ...(device && { device }) });
   const watchdog = new Watchdog({ program, timers, log: listLog([]) });
   watchdog.follow({ kind: 'renew', server: id, untilMs: timers.nowMs() + 600_000 });
   return watchdog;

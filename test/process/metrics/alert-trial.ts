@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { ROOT } from '../../../tools/root.js';
 import { runCommand } from '../../kit/run-command.js';
-import { ROOT } from '../../kit/source/source-tree.js';
 import { parseExposition } from '../../unit/ports/metrics/exposition.js';
 
 const RULES = join(ROOT, 'conf/prometheus/quorate.rules.yml');

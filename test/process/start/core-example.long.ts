@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { ROOT } from '../../../tools/root.js';
 import { fencedBlocks } from '../../kit/source/markdown.js';
-import { ROOT, readText } from '../../kit/source/source-tree.js';
+import { readText } from '../../kit/source/source-tree.js';
 
 const PAGE = readText('sentinel/README.md');
 const STRICT = ['--strict', '--exactOptionalPropertyTypes', '--noUncheckedIndexedAccess', '--noUnusedLocals'];

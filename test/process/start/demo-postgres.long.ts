@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
 
 describe('the demo with PostgreSQL', () => {
   it('runs the tour, loses no write at the switchover, and leaves nothing behind', () => {

@@ -8,7 +8,8 @@ import { connect } from 'node:tls';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { createKey } from '../../../src/cli/commands/setup/authority.js';
-import { ROOT, ts } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
+import { ts } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 

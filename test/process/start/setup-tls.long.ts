@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { ROOT } from '../../../tools/root.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
-import { ROOT } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 

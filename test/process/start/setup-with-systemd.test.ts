@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { DROP_IN } from '../../../src/cli/commands/setup/process-unit.js';
-import { ROOT } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
 import { GROUP } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
 import { freshHost } from '../../kit/servers/loopback.js';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { ROOT } from '../../kit/process/programs.js';
+import { ROOT } from '../../../tools/root.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';

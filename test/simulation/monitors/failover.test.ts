@@ -31,8 +31,10 @@ describe('whole monitors', () => {
       expect((await site.document(1)).epoch).to.equal(epoch);
     });
 
-    it('replace a master that is cut off, and take it back', async () => {
+    it('stop a master that is cut off within the configured lease, replace it, and take it back', async () => {
       site.cluster.network.cut(1);
+      await site.cluster.clock.sleep(5000);
+      expect(site.server(1).isFenced).to.equal(true);
       await site.waitForMaster(2, [2, 3]);
       site.cluster.network.heal();
       await site.waitForMaster(2, [1]);

@@ -10,10 +10,9 @@ import {
 } from '../../../src/cli/commands/definition.js';
 import { checkConfig } from '../../../src/cli/commands/host/check-config.js';
 import { AppError } from '../../../src/platform/errors.js';
+import { ROOT } from '../../../tools/root.js';
 import { ts } from './ts-bed.js';
 import { useTempDirectory } from '../platform/temp-directory.js';
-
-const ROOT = new URL('../../../', import.meta.url);
 
 describe('ts', () => {
   for (const argv of [['--help'], ['help'], ['-h']]) {
@@ -63,7 +62,7 @@ describe('ts', () => {
   });
 
   it('--version prints the version of the package', async () => {
-    const { version } = JSON.parse(readFileSync(new URL('package.json', ROOT), 'utf8')) as { version: string };
+    const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, 'utf8')) as { version: string };
     const { exitCode, stdout } = await ts(['--version']);
     expect([exitCode, stdout]).to.deep.equal([0, `${version}\n`]);
   });
@@ -188,7 +187,7 @@ async function asNobody<T>(run: () => Promise<T>): Promise<T> {
 }
 
 describe('docs/reference/ts.md', () => {
-  const file = new URL('docs/reference/ts.md', ROOT);
+  const file = `${ROOT}docs/reference/ts.md`;
   const page = (): string => readFileSync(file, 'utf8');
 
   it('has the usage and options of every command, as defined (UPDATE_DOCS=1 writes them)', () => {

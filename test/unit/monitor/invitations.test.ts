@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { invitationId, joinProof, type JoinRequest } from '../../../src/api/join.js';
 import { Invitations } from '../../../src/monitor/invitations.js';
 import { errorMessage } from '../../../src/platform/errors.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { createSealKey } from '../../../src/platform/seal.js';
 import { useTempDirectory } from '../platform/temp-directory.js';
 
@@ -17,6 +18,7 @@ describe('an invitation for two hosts', () => {
 
   function open(): Invitations {
     return new Invitations({
+      fs: nodeFileSystem,
       file: at('invitations.json'),
       members: () => ({ hosts: members.map((host) => `${host}:26379`), servers: {}, admissions: [] }),
       running: () => running,

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { HOST_FINDING_KINDS } from '../../../src/api/config.js';
 import { LEVELS } from '../../../src/platform/version.js';
+import { ROOT } from '../../../tools/root.js';
 import { importsOf } from '../../kit/source/source-imports.js';
-import { ROOT, readSources, readText, type SourceFile } from '../../kit/source/source-tree.js';
+import { readSources, readText, type SourceFile } from '../../kit/source/source-tree.js';
 
 const RECORD = 'test/unit/platform/formats.json';
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { AppError } from '../../../src/platform/errors.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { openStore, type Store } from '../../../src/store/store.js';
 import { useTempDirectory } from '../platform/temp-directory.js';
 import { RUN_ID } from './records.js';
@@ -13,7 +14,13 @@ export function useStores() {
   });
   const file = (name = 'state.json') => at(name);
   const open = async (options: Partial<Parameters<typeof openStore>[0]> = {}) => {
-    const store = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => RUN_ID, ...options });
+    const store = await openStore({
+      fs: nodeFileSystem,
+      file: file(),
+      lockFile: file('lock'),
+      newRunId: () => RUN_ID,
+      ...options,
+    });
     stores.push(store);
     return store;
   };

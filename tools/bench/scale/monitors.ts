@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { stringify } from 'yaml';
 import { LAB_SECRET } from '../../../test/kit/lab/hosts/monitor-program.js';
-import { ROOT } from '../../../test/kit/source/source-tree.js';
 import { PORTS } from '../../local-hosts/free-ports.js';
 import type { Launch } from '../../local-hosts/process-handle.js';
 import { askRedis } from '../../local-hosts/redis-client.js';
+import { ROOT } from '../../root.js';
 import { listOf, mapOf } from '../redis-sentinel.js';
 import { addressOf, FIRST_HOST, groupsOf, HOSTS, nameOf, portOf, type RunPlan } from './plan.js';
 

@@ -1,10 +1,10 @@
 // Starts the servers of all groups: real ones, or stand-ins.
 
 import { join } from 'node:path';
-import { ROOT } from '../../../test/kit/source/source-tree.js';
 import type { Launch } from '../../local-hosts/process-handle.js';
 import { askRedis } from '../../local-hosts/redis-client.js';
 import { prepareRedis, replicationObstacle } from '../../local-hosts/redis-process.js';
+import { ROOT } from '../../root.js';
 import {
   addressOf,
   FIRST_HOST,

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { ServerId } from '../../../../sentinel/index.js';
+import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import { JsonFile } from '../../../platform/files/json-file.js';
 import type { RedisLink } from '../connection/link.js';
 import { isForbidding, settingOf } from '../connection/reply.js';
@@ -32,7 +33,7 @@ export class FoundSettings {
   constructor({ directory, log }: LimitsFileOptions) {
     const file = join(directory, 'settings.json');
     const onError = (err: unknown) => log.warn({ file, err }, 'cannot save the original settings');
-    this.#file = new JsonFile({ file, schema: fileSchema, onError });
+    this.#file = new JsonFile({ fs: nodeFileSystem, file, schema: fileSchema, onError });
     this.#known = this.#file.read() ?? {};
   }
 

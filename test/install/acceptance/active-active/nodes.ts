@@ -3,8 +3,8 @@
 import { cpSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Document } from 'mongodb';
+import { ROOT } from '../../../../tools/root.js';
 import { runCommand } from '../../../kit/run-command.js';
-import { ROOT } from '../../../kit/source/source-tree.js';
 import type { DebianHost } from '../../debian-host.js';
 import { InstallSite } from '../../site.js';
 

@@ -3,7 +3,7 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
-import { ROOT } from '../../source/source-tree.js';
+import { ROOT } from '../../../../tools/root.js';
 
 const made = new Set<string>();
 

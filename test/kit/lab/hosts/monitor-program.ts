@@ -6,12 +6,12 @@ import { prepareQuorated, type MonitorPlan } from '../../../../tools/local-hosts
 import type { Launch } from '../../../../tools/local-hosts/process-handle.js';
 import { findProgram } from '../../../../tools/local-hosts/programs.js';
 import { redisSentinelKind } from '../../../../tools/bench/redis-sentinel.js';
+import { ROOT } from '../../../../tools/root.js';
 import { TOOL_PATH } from './system-tool.js';
 
 export const LAB_GROUP = 'telemetry';
 export const LAB_SECRET = 'the secret of the lab';
 const PASSWORD = 'of the lab';
-const ROOT = new URL('../../../..', import.meta.url).pathname;
 
 export interface MonitorProgram {
   readonly name: string;

@@ -2,6 +2,7 @@ import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSy
 import { expect } from 'chai';
 import { openEventFile } from '../../../../src/events/history/event-file.js';
 import type { Entry } from '../../../../src/events/history/event-list.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { entry } from './entries.js';
 import { useTempDirectory } from '../../platform/temp-directory.js';
@@ -15,7 +16,7 @@ describe('the event file', () => {
 
   const path = () => at('data', 'events.jsonl');
   const log = { warn: (_fields: object, text: string) => void logged.push(text) };
-  const open = () => openEventFile({ file: path(), log, timers: createManualTimers() });
+  const open = () => openEventFile({ fs: nodeFileSystem, file: path(), log, timers: createManualTimers() });
   /** Writes the entries one by one, and returns what the next start reads. */
   const keep = async (added: readonly Entry[]): Promise<readonly Entry[]> => {
     const file = await open();

@@ -1,6 +1,7 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { openProgressFile } from '../../../../src/events/notifications/progress-file.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { useTempDirectory } from '../../platform/temp-directory.js';
 
@@ -10,7 +11,7 @@ describe('the progress file', () => {
   const timers = createManualTimers();
   const path = () => at('data', 'notifications.json');
   const log = { warn: (_fields: object, text: string) => void logged.push(text) };
-  const open = () => openProgressFile({ file: path(), log, timers });
+  const open = () => openProgressFile({ fs: nodeFileSystem, file: path(), log, timers });
   const doneUpTo = (number: number) => ({ g: { 'mail ops': { upTo: { '10.0.0.5:26379': number }, since: 5 } } });
 
   beforeEach(() => {

@@ -24,7 +24,7 @@ describe('a watchdog device that two groups share', () => {
   it('is reported as missing to each group, even while the other does not know its role yet', async () => {
     const timers = createManualTimers();
     const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-watchdog'), socket: null }, timers });
-    const shared = new WatchdogProgram({ open: () => program, device, timers });
+    const shared = new WatchdogProgram({ uptimeAfter, open: () => program, device, timers });
     const options = { program: shared, timers, log: listLog([]) };
     const ofVolume = await concernsAfter(new Watchdog(options), { kind: 'expire', server: VOLUME });
     const ofRedis = await concernsAfter(new Watchdog(options), { kind: 'disarm', server: REDIS });
@@ -38,7 +38,7 @@ describe('a watchdog device that two groups share', () => {
       asked.push(request.split(' ')[0] ?? '');
       return Promise.resolve({ isAnswered: true, line: 'done' } as const);
     };
-    const program = new WatchdogProgram({ open: () => ({ ask }), device, timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), device, timers });
     const watchdog = new Watchdog({ program, timers, log: listLog([]) });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 800, isProvisional: true });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
@@ -49,7 +49,7 @@ describe('a watchdog device that two groups share', () => {
     const timers = createManualTimers();
     const answers = ['done untried', 'failed busy', 'done', 'failed asked once too often'];
     const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
-    const program = new WatchdogProgram({ open: () => ({ ask }), device, timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), device, timers });
     const watchdog = new Watchdog({ program, timers, log: listLog([]) });
     for (const expected of ['none', '(busy)', 'none', 'none']) {
       expect(await concernsAfter(watchdog, { kind: 'disarm', server: REDIS })).to.include(expected);
@@ -63,7 +63,7 @@ describe('the packet filter', () => {
     const timers = createManualTimers();
     const answers = ['done', 'failed no such table', 'done', 'done'];
     const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
-    const program = new WatchdogProgram({ open: () => ({ ask }), timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers });
     const watchdog = new Watchdog({ program, timers, log: listLog([]) });
     const renewals = [5000, 6000, 7000].map((untilMs) => ({ kind: 'renew', server: REDIS, untilMs }) as const);
     const relied = [watchdog.isFiltering()];
@@ -82,7 +82,7 @@ describe('the packet filter', () => {
       disarmedAtMs.push(timers.nowMs() - startMs);
       return { isAnswered: true, line: 'done' };
     };
-    const program = new WatchdogProgram({ open: () => ({ ask }), timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers });
     const watchdog = new Watchdog({ program, timers, log: listLog([]) });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
     for (; timers.nowMs() - startMs < 20_000; timers.advance(1000))
@@ -109,7 +109,7 @@ describe('the watchdogs of many groups', () => {
 
   it('share a request, in which each server has its own deadline and result', async () => {
     const [timers, held] = [createManualTimers(), heldProgram()];
-    const program = new WatchdogProgram({ open: held.open, timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: held.open, timers });
     const sent = [5000, 5000, 5000, 3000].map((untilMs, index) =>
       program.send({ kind: 'renew', server: serverAt(index + 1), untilMs }),
     );
@@ -123,7 +123,7 @@ describe('the watchdogs of many groups', () => {
 
   it('renew while another request is unanswered', async () => {
     const [timers, others, renewals] = [createManualTimers(), heldProgram(), heldProgram()];
-    const program = new WatchdogProgram({ open: others.open, openForRenewals: renewals.open, timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: others.open, openForRenewals: renewals.open, timers });
     void program.send({ kind: 'disarm', server: VOLUME });
     await others.request(0);
     const renewed = program.send({ kind: 'renew', server: REDIS, untilMs: 5000 });
@@ -133,7 +133,7 @@ describe('the watchdogs of many groups', () => {
 
   it('put renewals first on a device, and do not extend a lease by the time that it waited', async () => {
     const [timers, held] = [createManualTimers(), heldProgram()];
-    const program = new WatchdogProgram({ open: held.open, device, timers });
+    const program = new WatchdogProgram({ uptimeAfter, open: held.open, device, timers });
     void program.send({ kind: 'disarm', server: serverAt(1) });
     const first = await held.request(0);
     void program.send({ kind: 'disarm', server: serverAt(2) });

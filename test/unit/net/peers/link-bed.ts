@@ -6,6 +6,7 @@ import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
 import { PeerLinks, type PeerInfo, type PeerLinksOptions } from '../../../../src/net/peers/links.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { RequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp-codec/request-decoder.js';
+import { nodeTcp } from '../../../../src/platform/endpoint/tcp.js';
 import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
 import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { TlsAcceptor } from '../../../../src/net/tls/acceptor.js';
@@ -53,6 +54,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
   >;
   const log = (fields: object, text: string) => bed.logged.push({ fields: { ...fields }, text });
   const links = new PeerLinks({
+    tcp: nodeTcp,
     self: {
       monitor: id,
       runId: options.runId ?? runIdOf(host),

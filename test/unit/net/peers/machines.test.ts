@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { Machines } from '../../../../src/net/peers/machines.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { useTempDirectory } from '../../platform/temp-directory.js';
@@ -12,7 +13,8 @@ describe('the machines behind a host name', () => {
   const timers = createManualTimers();
   const at = useTempDirectory();
   let machines: Machines;
-  const open = () => new Machines({ file: at('peers.json'), leaseMs: () => 5000, timers, log: listLog([]) });
+  const open = () =>
+    new Machines({ fs: nodeFileSystem, file: at('peers.json'), leaseMs: () => 5000, timers, log: listLog([]) });
 
   beforeEach(() => {
     machines = open();

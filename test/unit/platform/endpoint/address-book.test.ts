@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { AddressBook } from '../../../../src/platform/endpoint/address-book.js';
 import { listenerOf } from '../../../../src/platform/endpoint/resolver.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { useTempDirectory } from '../temp-directory.js';
 
@@ -21,6 +22,7 @@ describe('the address book', () => {
   const create = (path = file()) => {
     const lookUp = () => ((lookups += 1), answer());
     return new AddressBook({
+      fs: nodeFileSystem,
       self: { address: '10.0.0.1', listen: null },
       hosts: () => ['db2'],
       file: path,

@@ -1,6 +1,7 @@
 // A running RESP server on a fake supervisor, for tests.
 
 import { pino } from 'pino';
+import { nodeTcp } from '../../../../src/platform/endpoint/tcp.js';
 import { RespServer, type RespServerOptions } from '../../../../src/ports/resp/server.js';
 import type { FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { createReception, type Reception } from '../../../kit/monitor/reception.js';
@@ -26,6 +27,7 @@ export async function startTestServer(changes: TestOptions = {}): Promise<TestSe
   const reception = createReception();
   const clients: WireClient[] = [];
   const server = new RespServer({
+    tcp: nodeTcp,
     ...reception,
     supervisor,
     host: '127.0.0.1',
