@@ -1,4 +1,4 @@
-// Runs the core's tests against a mutant.
+// Runs the core's tests against a mutant, as far as `npm test` runs them.
 
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
@@ -10,10 +10,11 @@ import { dirname, join } from 'node:path';
 export function failedTest(tree: string, changedFile = ''): string | null {
   const units = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) => join('test/unit/sentinel', pattern));
   const files = [...units, 'test/simulation/core/*'].map((pattern) => `${pattern}.test.ts`);
-  const options = ['--bail', '--timeout', '0', '--reporter', 'json'];
+  const options = ['--bail', '--timeout', '0', '--reporter', 'json', '--grep', '@long', '--invert'];
   const args = ['node_modules/mocha/bin/mocha.js', ...options, ...files];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: tree,
+    env: { ...process.env, SHORT_TESTS: '1' },
     encoding: 'utf8',
     maxBuffer: 1e9,
   });
