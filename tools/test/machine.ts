@@ -56,7 +56,7 @@ async function run(suite: Suite, { grep, paths }: Selection, options: LaunchOpti
   }
   const files = filesOf(suite).filter((file) => paths.length === 0 || isBelow(file, paths));
   say(`> ${name}: ${files.length === 1 ? files[0] : `${files.length} files`}`);
-  const flags = ['--grep', `^${work.isShort ? '(?!.*@long)' : ''}.*(?:${grep ?? ''})`];
+  const flags = ['--grep', `^${work.isShort ? '(?![^]*@long)' : ''}[^]*(?:${grep ?? ''})`];
   const env = { SHORT_TESTS: work.isShort ? '1' : '' };
   const node = work.node ?? [process.execPath, ...V8_FLAGS];
   return await runMocha({ files, mode: work.mode, node, flags }, { ...options, env });

@@ -31,6 +31,8 @@ Mocha.prototype.loadFilesAsync = async function (this: Mocha, ...args) {
 
 function listen(runner: Mocha.Runner): void {
   let startMs = 0;
+  write({ kind: 'begun' });
+  runner.on('end', () => write({ kind: 'ended' }));
   runner.on('pass', () => write({ kind: 'passed' }));
   runner.on('fail', () => write({ kind: 'failed' }));
   runner.on('pending', () => write({ kind: 'skipped' }));

@@ -55,7 +55,7 @@ export interface WorkResult {
 }
 
 const TALLY_LINE = z.union([
-  z.object({ kind: z.enum(['passed', 'failed', 'skipped']) }),
+  z.object({ kind: z.enum(['passed', 'failed', 'skipped', 'begun', 'ended']) }),
   z.object({ kind: z.literal('time'), file: z.string(), ms: z.number() }),
 ]);
 export type TallyLine = z.infer<typeof TALLY_LINE>;
@@ -66,7 +66,7 @@ const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
 const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, files: [] };
 
-/** `options.cwd` is the root of the checkout. A run without any test is a failure. */
+/** `options.cwd` is the root of the checkout. A run without any test, or with a skipped one, is a failure. */
 export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<Required<WorkResult>> {
   const compiled = await compile([...run.files, PLUGIN]).catch(() => null);
   if (compiled === null) return { failure: 'the tests cannot be compiled', tally: NOTHING };
@@ -99,7 +99,7 @@ async function runTogether(session: Session): Promise<Required<WorkResult>> {
   const tallyFile = join(directory, 'tally');
   const env = { ...options.env, TALLY_FILE: tallyFile };
   const failure = await launch([...commandFor(session, files), ...jobs], { ...options, env });
-  return { failure, tally: readTally(tallyFile, compiled) };
+  return readResult(failure, tallyFile, compiled);
 }
 
 async function runIsolated(session: Session): Promise<Required<WorkResult>> {
@@ -121,9 +121,9 @@ async function runAlone(session: Session, file: string, prefix: string): Promise
   const [tallyFile, timesFile, outputFile] = [`${prefix}.tally`, `${prefix}.times`, `${prefix}.output`];
   const env = { ...options.env, TALLY_FILE: tallyFile, TIMES_FILE: timesFile, TMPDIR: join(directory, 't') };
   const output = openSync(outputFile, 'a');
-  const failure = await launch([ISOLATE, ...commandFor(session, [file])], { ...options, env, output });
+  const exit = await launch([ISOLATE, ...commandFor(session, [file])], { ...options, env, output });
   closeSync(output);
-  const tally = readTally(tallyFile, compiled);
+  const { failure, tally } = readResult(exit, tallyFile, compiled);
   const text = readIfPresent(outputFile).trim();
   if (text !== '') print(`--- ${file}\n  ${text}\n\n`, options.output);
   const cpuMs = cpuMsIn(readIfPresent(timesFile));
@@ -135,15 +135,20 @@ function commandFor({ node, flags, compiled, directory }: Session, files: readon
   return [...node, '--enable-source-maps', ...mocha, ...files.map(compiled.moduleOf)];
 }
 
-function readTally(tallyFile: string, { sourceOf }: Compiled): Tally {
-  const counts = { passed: 0, failed: 0, skipped: 0 };
+/** `exit` is the result of `launch`. A test that ends the process with status 0 must not hide the tests after it. */
+function readResult(exit: string | null, tallyFile: string, { sourceOf }: Compiled): Required<WorkResult> {
+  const counts = { passed: 0, failed: 0, skipped: 0, begun: 0, ended: 0 };
   const times = new Map<string, number>();
   for (const json of readIfPresent(tallyFile).split('\n').slice(0, -1)) {
     const line = TALLY_LINE.parse(JSON.parse(json));
     if (line.kind === 'time') times.set(line.file, (times.get(line.file) ?? 0) + line.ms);
     else counts[line.kind]++;
   }
-  return { ...counts, files: [...times].map(([module, ms]) => ({ file: sourceOf(module), ms })) };
+  const { begun, ended, ...tests } = counts;
+  return {
+    failure: exit ?? (ended > 0 && ended === begun ? null : 'exit status 0 before the last test'),
+    tally: { ...tests, files: [...times].map(([module, ms]) => ({ file: sourceOf(module), ms })) },
+  };
 }
 
 /** Adds up the output of the shell's `times`, in which each figure has the form `1m2.345s`. */
@@ -158,7 +163,8 @@ function cpuMsIn(times: string): number {
 /** What is wrong with a run although mocha exited with status 0. */
 function hiddenFailure({ passed, failed, skipped }: Tally): string | null {
   if (failed > 0) return 'exit status 0 after a failed test';
-  return passed + skipped === 0 ? 'no test ran' : null;
+  if (skipped > 0) return 'a test was skipped';
+  return passed === 0 ? 'no test ran' : null;
 }
 
 function readIfPresent(file: string): string {

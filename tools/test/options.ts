@@ -1,7 +1,9 @@
 // The command line of `npm run check`, `npm test` and `npm run test:all`.
 
-import { normalize } from 'node:path';
-import { Command, Option } from '@commander-js/extra-typings';
+import { relative, resolve } from 'node:path';
+import { Command, InvalidArgumentError, Option } from '@commander-js/extra-typings';
+import { errorMessage } from '../../src/platform/errors.js';
+import { ROOT } from '../root.js';
 import type { History } from './history.js';
 import { STAGES, SUITES, chooseSuites, filesOf, namesUpTo, type Stage, type Suite } from './suites.js';
 
@@ -16,7 +18,7 @@ export interface TestOptions {
 }
 
 export interface Selection {
-  /** Mocha's `--grep`. */
+  /** A regular expression for the full titles of the tests. */
   readonly grep: string | null;
   /** Test files and directories, relative to the root of the checkout. Without any, all files of a suite run. */
   readonly paths: readonly string[];
@@ -43,13 +45,13 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
     .addOption(new Option('--stage <stage>').choices(STAGES).makeOptionMandatory().hideHelp())
     .option('--list', 'list the suites instead of running them')
     .option('--resume [commit]', 'skip the suites that have passed at this commit (default: HEAD)')
-    .option('-g, --grep <pattern>', 'run only the tests whose titles match, and record nothing')
-    .option('--strict', 'fail if a suite is not run (default with CI=true, except in test:all)')
+    .option('-g, --grep <pattern>', 'run only the tests whose titles match, and record nothing', checkPattern)
+    .option('--strict', 'fail if a suite is not run (default for named suites, and with CI=true except in test:all)')
     .configureOutput({ writeOut: write, writeErr: write })
     .exitOverride()
     .parse(args, { from: 'user' });
   const [words] = command.processedArgs;
-  const paths = words.filter((word) => word.includes('/')).map((path) => normalize(path));
+  const paths = words.filter((word) => word.includes('/')).map((path) => relative(ROOT, resolve(ROOT, path)));
   const names = words.filter((word) => !word.includes('/'));
   const { stage, list, resume, grep, strict } = command.opts();
   const passedAt = (revision: string | true): ReadonlySet<string> => {
@@ -69,14 +71,29 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
       SUITES.some((suite) => suite.name === candidate && filesOf(suite).some((file) => isBelow(file, wanted))),
     );
   const empty = paths.find((path) => having([path]).length === 0);
-  if (empty !== undefined) command.error(`error: ${empty} has no test of ${names.join(', ') || COMMAND_OF[stage]}`);
+  if (empty !== undefined)
+    command.error(`error: ${empty} has no test of ${names.join(', ') || COMMAND_OF[stage]}${adviceFor(empty)}`);
   return {
     suites: chooseSuites(SUITES, paths.length > 0 ? having(paths) : candidates),
     passedBefore: resume === undefined ? new Set() : passedAt(resume),
     selection: { grep: grep ?? null, paths },
-    isStrict: strict === true || (isCi && stage !== 'all'),
+    isStrict: strict === true || words.length > 0 || (isCi && stage !== 'all'),
     wantsList: list === true,
   };
+}
+
+function checkPattern(pattern: string): string {
+  try {
+    return new RegExp(pattern).source;
+  } catch (error) {
+    throw new InvalidArgumentError(errorMessage(error));
+  }
+}
+
+/** Empty if no suite has a test below the path. */
+function adviceFor(path: string): string {
+  const suite = SUITES.find((each) => filesOf(each).some((file) => isBelow(file, [path])));
+  return suite === undefined ? '' : `; run: ${COMMAND_OF[suite.stage]} -- ${path}`;
 }
 
 /** Whether the file is one of these paths, or is in one of these directories. */

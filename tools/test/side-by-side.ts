@@ -43,7 +43,6 @@ async function hasRoom(): Promise<boolean> {
   return idleMs() - before >= WANTED_IDLE_SHARE * OBSERVATION_MS;
 }
 
-/** Includes the time of processes with a lowered priority, which give way to the jobs. */
 function idleMs(): number {
-  return cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
+  return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }

@@ -48,7 +48,7 @@ export const STAGES = ['check', 'test', 'all'] as const;
 export type Stage = (typeof STAGES)[number];
 
 const NODE_24 = ['npx', '--yes', '-p', 'node@24', 'node'] as const;
-const FRESH_SEEDS = 2000;
+const FRESH_SEEDS = { cores: 2000, whole: 50 };
 
 const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
 const WITH_SERVERS = { after: 'build', setup: FOR_SERVERS, needs: [namespaceObstacle] } as const;
@@ -63,7 +63,7 @@ const SERVER_FILES = [
 /** These use programs that Debian lacks. */
 const CONDA_FILES = [
   'test/{lab/clusters,process/engines}/mongodb.long.ts',
-  'test/lab/postgres/slots.long.ts',
+  'test/lab/{postgres/slots,clusters/drain}.long.ts',
   'test/install/{postgres-data,acceptance/active-active}.long.ts',
 ];
 
@@ -171,7 +171,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'conda',
-    summary: 'MongoDB, PostgreSQL 18 and the active-active deployment',
+    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
     stage: 'all',
     ...WITH_CONDA,
     work: long('serial', ...CONDA_FILES),
@@ -224,10 +224,17 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'seeds',
-    summary: `${FRESH_SEEDS} simulated worlds, from a random seed`,
+    summary: `${FRESH_SEEDS.cores} simulated worlds, from a random seed`,
     stage: 'all',
     after: 'build',
-    work: { kind: 'command', command: simulateFreshSeeds },
+    work: simulateFreshSeeds('--mixed', FRESH_SEEDS.cores),
+  },
+  {
+    name: 'operations',
+    summary: `${FRESH_SEEDS.whole} simulated clusters of whole monitors, from a random seed`,
+    stage: 'all',
+    after: 'build',
+    work: simulateFreshSeeds('--whole', FRESH_SEEDS.whole),
   },
   {
     name: 'node24',
@@ -280,7 +287,7 @@ function not(patterns: readonly string[]): readonly string[] {
   return patterns.map((pattern) => `!${pattern}`);
 }
 
-function simulateFreshSeeds(): CommandLine {
-  const from = String(randomInt(2 ** 31));
-  return ['npm', 'run', '-s', 'simulate', '--', '--mixed', '--seeds', String(FRESH_SEEDS), '--from', from];
+function simulateFreshSeeds(kind: string, count: number): Work {
+  const range = () => ['--seeds', String(count), '--from', String(randomInt(2 ** 31))];
+  return { kind: 'command', command: () => ['npm', 'run', '-s', 'simulate', '--', kind, ...range()] };
 }

@@ -1,13 +1,5 @@
-import {
-  accessSync,
-  constants,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  readlinkSync,
-  rmSync,
-} from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -85,18 +77,15 @@ describe('a program under a guard', () => {
     await waitFor('the end of all processes', () => living().length === 0);
   });
 
-  it('has a cgroup where one can be created, which is empty and gone after its guard was killed', async function () {
+  it('has a cgroup where one can be created, which is empty and gone after its guard was killed', async () => {
     await start('leased');
     const root = ['/sys/fs/cgroup', '/sys/fs/cgroup/unified'].find((each) => existsSync(`${each}/cgroup.controllers`));
     const cgroupOf = (pid: number | undefined) =>
       `${root}${/^0::(.*)/m.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1]}`;
-    try {
-      accessSync(cgroupOf(process.pid), constants.W_OK);
-    } catch {
-      this.skip();
-    }
-    const cgroup = join(cgroupOf(process.pid), `quorate-guard-${tree.guard.pid}`);
-    expect(pids().map(cgroupOf)).to.deep.equal([cgroup, cgroup, cgroup]);
+    const own = cgroupOf(process.pid);
+    const cgroup = join(own, `quorate-guard-${tree.guard.pid}`);
+    const canCreate = spawnSync('test', ['-w', own]).status === 0;
+    expect(pids().map(cgroupOf)).to.deep.equal(Array(3).fill(canCreate ? cgroup : own));
     tree.guard.kill('SIGKILL');
     await tree.ended;
     await waitFor('the end of all processes', () => living().length === 0);

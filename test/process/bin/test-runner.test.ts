@@ -54,6 +54,12 @@ describe('mocha under the test runner', () => {
     ['passes if its tests pass', `describe('a', () => { it('passes', () => {}); });`, null],
     ['fails if a file cannot be loaded', `throw new Error('no');`, 'exit status 1'],
     ['fails if a file cannot be compiled', 'describe(', 'the tests cannot be compiled'],
+    ['fails if a test is skipped', `it('passes', () => {}); it('is skipped');`, 'a test was skipped'],
+    [
+      'fails if a test exits',
+      `it('a', () => {}); it('b', () => process.exit(0));`,
+      'exit status 0 before the last test',
+    ],
     ['fails if there is no test', '', 'no test ran'],
   ] as const) {
     it(what, async () => {

@@ -19,10 +19,11 @@ describe('the options of the test runner', () => {
     });
   }
 
-  it('are strict on request, and in CI except for test:all', () => {
+  it('are strict on request, for named suites, and in CI except for test:all', () => {
     expect(read('--stage test').isStrict).to.equal(false);
     expect(read('--stage test', { isCi: true }).isStrict).to.equal(true);
     expect(read('--stage all', { isCi: true }).isStrict).to.equal(false);
+    expect(read('--stage all docker').isStrict).to.equal(true);
     expect(read('--stage all --strict').isStrict).to.equal(true);
   });
 
@@ -34,7 +35,8 @@ describe('the options of the test runner', () => {
 
   it('refuse an unknown suite, an unknown commit, and HEAD with changes', () => {
     expect(() => read('--stage all labs')).to.throw('there is no suite labs');
-    expect(() => read('--stage check test/lab')).to.throw('test/lab has no test of npm run check');
+    expect(() => read('--stage check test/lab')).to.throw('no test of npm run check; run: npm test -- test/lab');
+    expect(() => read('--stage all -g (')).to.throw('Invalid regular expression');
     expect(() => read('--stage all --resume v2')).to.throw('v2 is not a commit');
     expect(() => read('--stage all --resume', { commit: null })).to.throw('use --resume COMMIT');
   });
