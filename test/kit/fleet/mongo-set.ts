@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MongoClient, type Document } from 'mongodb';
 import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../wait-for.js';
 import { HOSTS, type Fleet } from './fleet.js';
 import { MongoStandIn } from './mongo-stand-in.js';
@@ -54,7 +55,7 @@ export async function startMongods(fleet: Fleet, program: string, more: MongoSet
   const config = { _id: 'rs0', members, settings: { electionTimeoutMillis: 3000, heartbeatIntervalMillis: 500 } };
   const script = `const { MongoClient } = require(process.argv[1]), client = new MongoClient('mongodb://${fleet.address(1)}/?directConnection=true');
     client.db('admin').command({ replSetInitiate: ${JSON.stringify(config)} }).finally(() => client.close())`;
-  const driver = new URL('../../../node_modules/mongodb', import.meta.url).pathname;
+  const driver = join(ROOT, 'node_modules/mongodb');
   await waitFor(
     'the replica set',
     async () => (await fleet.exec(1, [process.execPath, '-e', script, driver])).code === 0,

@@ -5,7 +5,7 @@ import { Redis } from 'ioredis';
 import { MongoClient } from 'mongodb';
 import pg from 'pg';
 
-const { hosts, database, login, hasMongo } = JSON.parse(process.argv[2]);
+const { hosts, database, login } = JSON.parse(process.argv[2]);
 const ignore = () => undefined;
 let turn = 0;
 
@@ -62,5 +62,5 @@ async function use([kind, open]) {
   return [kind, { acknowledged: acknowledged.length, ...seen, lost: acknowledged.filter((n) => !found.has(n)).length }];
 }
 
-const seen = await Promise.all(Object.entries(KINDS).filter(([kind]) => hasMongo || kind !== 'mongodb').map(use));
+const seen = await Promise.all(Object.entries(KINDS).map(use));
 process.stdout.write(`${JSON.stringify(Object.fromEntries(seen))}\n`, () => process.exit());

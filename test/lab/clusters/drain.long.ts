@@ -10,7 +10,7 @@ import { RABBIT_LOGIN, RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { Volumes } from '../../kit/fleet/volumes.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { Work } from '../../kit/fleet/work.js';
-import { MONGOD_BIN } from '../../kit/servers/conda-forge.js';
+import { requireMongod } from '../../kit/servers/conda-forge.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const ADDRESSES = { database: '10.0.0.100', volume: '10.0.0.101', telemetry: '10.0.0.102' };
@@ -25,13 +25,14 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
   const named = (profile: string, name: string) =>
     fleet.profile(profile).find((group) => group.name === name) as GroupKeys;
 
-  before(async () => {
+  before(async function () {
+    const mongod = await requireMongod(this);
     fleet = new Fleet('namespaces');
     [work, volumes] = [new Work(fleet), new Volumes(fleet)];
     const rabbit = new RabbitCluster(fleet);
     await rabbit.start();
     await rabbit.declare(1, 'orders', 'quorum');
-    if (MONGOD_BIN !== undefined) await startMongods(fleet, MONGOD_BIN);
+    await startMongods(fleet, mongod);
     await startWebMembers(fleet, 8181, [1, 2]);
     for (const n of HOSTS) {
       const follows = n === 1 ? [] : ['--replicaof', fleet.address(1), '6379'];
@@ -59,7 +60,7 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
       { name: 'web', engine: 'http', servers: [1, 2].map((each) => `${fleet.address(each)}:8181`) },
       named('leader-standby', 'primary'),
       rabbit.group(),
-      ...(MONGOD_BIN === undefined ? [] : [{ name: 'documents', engine: 'mongodb', servers: fleet.addresses }]),
+      { name: 'documents', engine: 'mongodb', servers: fleet.addresses },
     ];
     names = groupsOf(1).map(({ name }) => name);
     await fleet.startMonitors(groupsOf);
@@ -81,14 +82,14 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
     (await fleet.exec(n, ['ip', 'address'])).said.includes(`${address}/`);
 
   it('is drained without a lost write, and its addresses move', async () => {
-    const plan = { hosts: fleet.addresses, login: RABBIT_LOGIN, hasMongo: MONGOD_BIN !== undefined };
+    const plan = { hosts: fleet.addresses, login: RABBIT_LOGIN };
     const database = { host: ADDRESSES.database, user: APP, database: APP };
     const clients = await fleet.start(4, 'clients', [
       process.execPath,
       join(import.meta.dirname, 'clients.mjs'),
       JSON.stringify({ ...plan, database }),
     ]);
-    await waitFor('the clients', () => fleet.log(4, 'clients').match(/ writes\n/g)?.length === (plan.hasMongo ? 4 : 3));
+    await waitFor('the clients', () => fleet.log(4, 'clients').match(/ writes\n/g)?.length === 4);
     expect(volumes.write('before')).to.equal(true);
     await fleet.order(2, 'drain', fleet.address(1));
     await pause(systemTimers, 3000);

@@ -35,13 +35,13 @@ describe('a busy master', () => {
     const first = await lab.master();
     const pids = lab.hosts.map(({ server }) => server?.pid());
     await first.ask('redis', 'SET', 'key', 'x');
-    occupy(first, 'DEBUG', 'SLEEP', '5');
+    occupy(first, 'DEBUG', 'SLEEP', '15');
     await awaitStatus(lab, first, 'busy (slow command)');
     await lab.settle();
     const second = await lab.master();
     expect(second.number).not.to.equal(first.number);
     expect(await fullSyncsOf(second)).to.equal('0');
-    occupy(second, 'DEBUG', 'SLEEP', '5');
+    occupy(second, 'DEBUG', 'SLEEP', '8');
     await awaitStatus(lab, second, 'busy (slow command)');
     await lab.settle();
     expect((await lab.master()).number).to.equal(second.number);

@@ -281,7 +281,7 @@ describe('a port block', function () {
     await waitFor('the script runs', async () => {
       return (await wire.start(wire.near, cli('10.99.0.1', 'GET', 'key')).ended).output.includes('BUSY');
     });
-    const program = new URL('fence-once.ts', import.meta.url).pathname;
+    const program = join(import.meta.dirname, 'fence-once.ts');
     const output = await wire.run(wire.near, [process.execPath, '--import', 'tsx', program, SERVER4]);
     expect(output.trim().split('\n')).to.deep.equal([
       'refuse failed',

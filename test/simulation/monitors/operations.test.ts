@@ -19,9 +19,7 @@ describe('commands that overlap each other and faults', function () {
   }
 
   it('take the same course with the same seed', async () => {
-    // Run IDs and the IDs of drains are random, as are secrets and nonces. Nothing depends on their values.
-    const traceOf = async (seed: number) =>
-      (await runOperations(seed)).trace.map((line) => line.replace(/\b[\da-f]{40}\b/g, 'RUN_ID'));
+    const traceOf = async (seed: number) => (await runOperations(seed)).trace;
     const first = await traceOf(4);
     expect(first).to.have.length.above(100);
     expect(await traceOf(4)).to.deep.equal(first);

@@ -120,10 +120,12 @@ export class SimulatedCluster {
     this.log.push({ atMs: this.clock.nowMs(), n, level: 'info', message, fields });
   }
 
-  /** The log as text, without the scratch directory, whose name differs from run to run. */
+  /** The log as text, without the scratch directory and the random IDs, which differ from run to run. */
   trace(): readonly string[] {
     return this.log.map(({ atMs, n, level, message, fields }) =>
-      `${atMs.toFixed(1)} host${n} ${level} ${message} ${JSON.stringify(fields)}`.replaceAll(this.#directory, ''),
+      `${atMs.toFixed(1)} host${n} ${level} ${message} ${JSON.stringify(fields)}`
+        .replaceAll(this.#directory, '')
+        .replace(/\b[\da-f]{40}\b/g, 'ID'),
     );
   }
 

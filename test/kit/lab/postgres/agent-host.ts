@@ -7,6 +7,7 @@ import { readConfig } from '../../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
 import { sendCommand } from '../../../../src/engines/postgres/agent-link/client.js';
 import { agentSocket, type AgentCommand } from '../../../../src/engines/postgres/agent-link/protocol.js';
+import { ROOT } from '../../../../tools/root.js';
 import { listLog } from '../../list-log.js';
 import { using } from '../../../../src/engines/postgres/host/connect.js';
 import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
@@ -26,7 +27,7 @@ import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../wait-for.js';
 import { warningsOn } from './postgres-lab.js';
 
-const AGENT = new URL('../../../../bin/quorate-postgres', import.meta.url).pathname;
+const AGENT = join(ROOT, 'bin/quorate-postgres');
 const GROUP = 'main';
 
 /** Applied to all hosts. */
