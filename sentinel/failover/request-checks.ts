@@ -301,7 +301,8 @@ function settled(state: State, change: Change): Outcome | null {
 /** The refusal while another change is in progress. An identical request joins the running one instead. */
 function busy(state: State, change: Change, asId = ''): Outcome | null {
   const { leadership } = state;
-  if (leadership.state === 'looking' && leadership.hasReportedNoSuccessor) return null;
+  // The table suggests a command as soon as no successor is known, which is before the last report has arrived.
+  if (leadership.state === 'looking' && (leadership.hasReportedNoSuccessor || hasNoSuccessor(state))) return null;
   if (leadership.state === 'fencing' && change.kind === 'force') return null;
   if (leadership.state === 'idle' || leadership.state === 'leading') {
     const { groupState } = state.record;
@@ -311,6 +312,10 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   if (running === undefined) return isAmending(state) ? null : { kind: 'failoverUnderway' };
   if (running.change.kind === 'checkpoint') return null;
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
+}
+
+function hasNoSuccessor(state: State): boolean {
+  return state.isOdown && successors(state).length === 0;
 }
 
 /** Why the requested change is impossible now; null if it is possible. */

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { inspect } from '../../../sentinel/index.js';
 import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
@@ -37,4 +38,19 @@ describe('a master that has been dead for a minute', () => {
     world.server(6).priority = 100;
     return world;
   }
+});
+
+describe('a master without a successor', () => {
+  it('can be replaced by force as soon as the table suggests it, although a report is still awaited', () => {
+    const world = new World({});
+    world.runUntil('the first group state', () => isHealthy(world));
+    for (const n of [6, 7]) world.server(n).priority = 0;
+    world.run(3000);
+    world.server(7).isHung = true;
+    world.killServer(5);
+    const isSuggested = (n: number) => inspect(world.state(n)).notes.some(({ kind }) => kind === 'noSuccessor');
+    while (![5, 6, 7].every(isSuggested)) world.run(1);
+    world.request(6, 'force', { kind: 'force', server: world.server(6).id });
+    world.runUntil('writes', () => world.server(6).isWritable, 5000);
+  });
 });
