@@ -1,6 +1,6 @@
 // Three PostgreSQL hosts with agents but no monitors, for tests of the agent.
 
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -50,6 +50,14 @@ export class AgentGroup {
     return [master, standby];
   }
 
+  /** The ends of the logs of all agents and servers. */
+  logTails(): string {
+    const logs = this.hosts
+      .flatMap(({ files }) => [join(files.home, '../agent.log'), files.logFile])
+      .filter(existsSync);
+    return logs.map((file) => `--- ${file}\n${readFileSync(file, 'utf8').slice(-6000)}\n`).join('');
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.close()));
     rmSync(this.#dir, { recursive: true, force: true, maxRetries: 5 });
@@ -77,7 +85,10 @@ async function copyDatabase(host: AgentHost): Promise<void> {
 /** Returns a factory for groups, which are closed after each test. */
 export function useAgentGroups(): (...given: ConstructorParameters<typeof AgentGroup>) => AgentGroup {
   const groups: AgentGroup[] = [];
-  afterEach(() => Promise.all(groups.splice(0).map((group) => group.close())));
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed') for (const group of groups) process.stderr.write(group.logTails());
+    await Promise.all(groups.splice(0).map((group) => group.close()));
+  });
   return (...given) => {
     const group = new AgentGroup(...given);
     groups.push(group);
