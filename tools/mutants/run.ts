@@ -37,7 +37,7 @@ const detectors = [
 
 print(`${wanted.length} mutants; ${seeds.seeds} seeds from ${seeds.from} for each`);
 // A test that fails without any change would count as detected for every mutant.
-const failed = by === 'seeds' ? null : failedTest(tree);
+const failed = by === 'seeds' ? null : await failedTest(tree);
 if (failed !== null) throw new Error(`the unmodified core fails: ${failed}`);
 for (const mutant of wanted) await tryMutant(mutant);
 for (const { name, detected, min } of detectors)
