@@ -9,7 +9,7 @@ const POSTGRES = 'postgresql=18';
 const MARKER = 'installed';
 const INSTALL_TIMEOUT_MS = 300_000;
 
-const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
+export const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
 export const RECENT_POSTGRES = join(prefixOf(POSTGRES), 'bin');
 
 /** For a `before` hook, whose timeout it extends. */

@@ -1,6 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { serverId, type ServerId, type WatchdogCommand } from '../../../sentinel/index.js';
 import { createPortBlock, type PortBlock } from '../../../src/host/fence/port-block.js';
@@ -281,7 +282,7 @@ describe('a port block', function () {
     await waitFor('the script runs', async () => {
       return (await wire.start(wire.near, cli('10.99.0.1', 'GET', 'key')).ended).output.includes('BUSY');
     });
-    const program = join(import.meta.dirname, 'fence-once.ts');
+    const program = fileURLToPath(new URL('fence-once.ts', import.meta.url));
     const output = await wire.run(wire.near, [process.execPath, '--import', 'tsx', program, SERVER4]);
     expect(output.trim().split('\n')).to.deep.equal([
       'refuse failed',
