@@ -74,9 +74,9 @@ export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<R
   // Servers run as other users, and keep their files below it.
   chmodSync(directory, 0o755);
   try {
-    // Compiled tests need no tsx.
+    // Compiled tests need no tsx. With any option for Node, mocha would start another process, without the flags of `node`.
     const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
-    writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: [] }));
+    writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: undefined }));
     const session = { ...run, compiled, directory, options };
     const { failure, tally } = run.mode === 'isolated' ? await runIsolated(session) : await runTogether(session);
     return { failure: failure ?? hiddenFailure(tally), tally };
