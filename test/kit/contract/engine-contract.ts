@@ -1,7 +1,7 @@
 // The behavior that the core requires of every led engine, tested against real servers.
 
 import { expect } from 'chai';
-import { systemTimers, type Timers } from '../../../src/platform/timers.js';
+import { pause, systemTimers, type Timers } from '../../../src/platform/timers.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import type { ActionResult, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
@@ -223,7 +223,9 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
 
       it('ends automatically', async () => {
         const master = await fixture.startMaster();
-        done(await attach(master.id).hold(50, TIMEOUT_MS));
+        // A hold that is shorter than the timeout may expire before it is in effect, and then fails.
+        done(await attach(master.id).hold(TIMEOUT_MS, TIMEOUT_MS));
+        await pause(timers, TIMEOUT_MS);
         await waitFor('the server takes writes again', () => master.write('held'));
       });
     });
