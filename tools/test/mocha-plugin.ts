@@ -34,7 +34,9 @@ function listen(runner: Mocha.Runner): void {
   write({ kind: 'begun' });
   runner.on('end', () => write({ kind: 'ended' }));
   runner.on('pass', () => write({ kind: 'passed' }));
-  runner.on('fail', () => write({ kind: 'failed' }));
+  runner.on('fail', (test, error: Error) =>
+    write({ kind: 'failed', title: test.fullTitle(), error: error.stack ?? String(error) }),
+  );
   runner.on('pending', () => write({ kind: 'skipped' }));
   runner.on('suite', ({ parent }) => {
     if (parent?.root === true) startMs = performance.now();

@@ -34,9 +34,16 @@ export interface MochaRun {
 export interface Tally {
   readonly passed: number;
   /** Includes failed hooks, as mocha's own number does. */
-  readonly failed: number;
+  readonly failures: readonly FailedTest[];
   readonly skipped: number;
   readonly files: readonly FileTime[];
+}
+
+export interface FailedTest {
+  /** With the titles of the `describe` blocks around it. */
+  readonly title: string;
+  /** The message and the stack of the error. */
+  readonly error: string;
 }
 
 export interface FileTime {
@@ -55,7 +62,8 @@ export interface WorkResult {
 }
 
 const TALLY_LINE = z.union([
-  z.object({ kind: z.enum(['passed', 'failed', 'skipped', 'begun', 'ended']) }),
+  z.object({ kind: z.enum(['passed', 'skipped', 'begun', 'ended']) }),
+  z.object({ kind: z.literal('failed'), title: z.string(), error: z.string() }),
   z.object({ kind: z.literal('time'), file: z.string(), ms: z.number() }),
 ]);
 export type TallyLine = z.infer<typeof TALLY_LINE>;
@@ -64,7 +72,7 @@ const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
-const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, files: [] };
+const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
 /** `options.cwd` is the root of the checkout. A run without any test, or with a skipped one, is a failure. */
 export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<Required<WorkResult>> {
@@ -107,11 +115,12 @@ async function runIsolated(session: Session): Promise<Required<WorkResult>> {
   const jobs = session.files.map((file, place) => () => runAlone(session, file, join(session.directory, `${place}`)));
   const results = await runSideBySide(jobs, capacityOfThisMachine());
   const failed = session.files.filter((_, place) => results[place]?.failure !== null);
-  const sum = (kind: 'passed' | 'failed' | 'skipped') => results.reduce((total, { tally }) => total + tally[kind], 0);
+  const sum = (kind: 'passed' | 'skipped') => results.reduce((total, { tally }) => total + tally[kind], 0);
+  const failures = results.flatMap(({ tally }) => tally.failures);
   const files = results.flatMap(({ tally }) => tally.files);
   return {
     failure: failed.length === 0 ? null : `failures in ${failed.join(', ')}`,
-    tally: { passed: sum('passed'), failed: sum('failed'), skipped: sum('skipped'), files },
+    tally: { passed: sum('passed'), failures, skipped: sum('skipped'), files },
   };
 }
 
@@ -137,17 +146,19 @@ function commandFor({ node, flags, compiled, directory }: Session, files: readon
 
 /** `exit` is the result of `launch`. A test that ends the process with status 0 must not hide the tests after it. */
 function readResult(exit: string | null, tallyFile: string, { sourceOf }: Compiled): Required<WorkResult> {
-  const counts = { passed: 0, failed: 0, skipped: 0, begun: 0, ended: 0 };
+  const counts = { passed: 0, skipped: 0, begun: 0, ended: 0 };
+  const failures: FailedTest[] = [];
   const times = new Map<string, number>();
   for (const json of readIfPresent(tallyFile).split('\n').slice(0, -1)) {
     const line = TALLY_LINE.parse(JSON.parse(json));
     if (line.kind === 'time') times.set(line.file, (times.get(line.file) ?? 0) + line.ms);
+    else if (line.kind === 'failed') failures.push({ title: line.title, error: line.error });
     else counts[line.kind]++;
   }
   const { begun, ended, ...tests } = counts;
   return {
     failure: exit ?? (ended > 0 && ended === begun ? null : 'exit status 0 before the last test'),
-    tally: { ...tests, files: [...times].map(([module, ms]) => ({ file: sourceOf(module), ms })) },
+    tally: { ...tests, failures, files: [...times].map(([module, ms]) => ({ file: sourceOf(module), ms })) },
   };
 }
 
@@ -161,8 +172,8 @@ function cpuMsIn(times: string): number {
 }
 
 /** What is wrong with a run although mocha exited with status 0. */
-function hiddenFailure({ passed, failed, skipped }: Tally): string | null {
-  if (failed > 0) return 'exit status 0 after a failed test';
+function hiddenFailure({ passed, failures, skipped }: Tally): string | null {
+  if (failures.length > 0) return 'exit status 0 after a failed test';
   if (skipped > 0) return 'a test was skipped';
   return passed === 0 ? 'no test ran' : null;
 }

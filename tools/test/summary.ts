@@ -1,22 +1,26 @@
 // The tables with which a run ends. `.ci/run` adds up the lines that begin with a number and "passing", "failing" or
-// "pending", so every line here begins with a name.
+// "pending", so no line here begins with a number.
 
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import type { Outcome } from './run.js';
 
 const SLOWEST_FILES = 10;
+const FAILED_TESTS = 10;
+const ERROR_LINES = 8;
 
-/** The slowest files, the suites, and why suites failed or were not run. */
+/** The slowest files, the suites, why suites failed or were not run, and the first failed tests. */
 export function renderSummary(outcomes: readonly Outcome[]): string {
   const suites = renderTextTable(['Suite', 'Result', 'Passed', 'Failed', 'Skipped', 'Time'], outcomes.map(rowOf));
-  return [renderSlowest(outcomes), suites, renderReasons(outcomes)].filter((part) => part !== '').join('\n');
+  const parts = [renderSlowest(outcomes), suites, renderReasons(outcomes), ...renderFailures(outcomes)];
+  return parts.filter((part) => part !== '').join('\n');
 }
 
 function rowOf(outcome: Outcome): readonly string[] {
   const { name, kind } = outcome;
   if (!('ms' in outcome)) return [name, kind, '-', '-', '-', '-'];
   const { tally, ms } = outcome;
-  const counts = tally === undefined ? ['-', '-', '-'] : [tally.passed, tally.failed, tally.skipped].map(String);
+  const counts =
+    tally === undefined ? ['-', '-', '-'] : [tally.passed, tally.failures.length, tally.skipped].map(String);
   return [name, kind, ...counts, renderTime(ms)];
 }
 
@@ -41,6 +45,14 @@ function renderReasons(outcomes: readonly Outcome[]): string {
     if ('reason' in outcome) names.set(outcome.reason, [...(names.get(outcome.reason) ?? []), outcome.name]);
   }
   return [...names].map(([reason, suites]) => `${suites.join(', ')}: ${reason}\n`).join('');
+}
+
+/** Mocha has reported them thousands of lines earlier, and a CI service may keep only the end of the output. */
+function renderFailures(outcomes: readonly Outcome[]): readonly string[] {
+  return outcomes
+    .flatMap((outcome) => ('tally' in outcome ? outcome.tally.failures : []))
+    .slice(0, FAILED_TESTS)
+    .map(({ title, error }) => `Failed: ${[title, ...error.split('\n', ERROR_LINES)].join('\n  | ')}\n`);
 }
 
 function renderTime(ms: number): string {

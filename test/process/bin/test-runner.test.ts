@@ -42,7 +42,11 @@ describe('mocha under the test runner', () => {
       };
       const { failure, tally } = await run(files, mode);
       expect(failure).to.equal(mode === 'isolated' ? `failures in ${join(directory, 'b.ts')}` : 'exit status 2');
-      expect(tally).to.include({ passed: 2, failed: 2, skipped: 1 });
+      expect(tally).to.include({ passed: 2, skipped: 1 });
+      expect(tally.failures.map(({ title, error }) => `${title}: ${error.split('\n')[0]}`)).to.deep.equal([
+        'third fails: Error: no',
+        'fourth "before all" hook for "is not reached": Error: no',
+      ]);
       const hours = tally.files.map(({ file, ms }) => `${basename(file)} ${Math.round(ms / HOUR_MS)}`);
       expect(hours).to.have.members(['a.ts 3', 'b.ts 1']);
       const counts = [...read('output').matchAll(/(\d+) passing/g)].map(([, count]) => Number(count));

@@ -63,7 +63,7 @@ describe('the history of test runs', () => {
       { file: 'a.test.ts', ms: 1.4 },
       { file: 'b.test.ts', ms: 20 },
     ];
-    record({ name: 'unit', kind: 'passed', ms: 30, tally: { passed: 2, failed: 0, skipped: 0, files } });
+    record({ name: 'unit', kind: 'passed', ms: 30, tally: { passed: 2, failures: [], skipped: 0, files } });
     expect(readFileSync(join(root, '.test-results/times/unit.tsv'), 'utf8')).to.equal('20\tb.test.ts\n1\ta.test.ts\n');
   });
 

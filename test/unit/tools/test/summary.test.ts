@@ -15,13 +15,13 @@ describe('the summary of a test run', () => {
       kind: 'failed',
       reason: 'exit status 2',
       ms: 125_000,
-      tally: { passed: 7, failed: 2, skipped: 1, files },
+      tally: { passed: 7, failures: [{ title: 'a sum is right', error: 'Error: got\n3 apples' }], skipped: 1, files },
     },
     { name: 'lab', kind: 'not run', reason: 'run it as root' },
     { name: 'install', kind: 'not run', reason: 'run it as root' },
   ];
 
-  it('shows the slowest files, the suites and the reasons', () => {
+  it('shows the slowest files, the suites, the reasons and the failed tests', () => {
     expect(renderSummary(OUTCOMES).split('\n')).to.deep.equal([
       'Slowest files    Suite    Time       CPU',
       '---------------  -------  ---------  ------',
@@ -32,12 +32,16 @@ describe('the summary of a test run', () => {
       '-------  -------------  --------  --------  ---------  ---------',
       'build    passed         -         -         -          2.5 s',
       'lint     passed before  -         -         -          -',
-      'unit     failed         7         2         1          2 min 5 s',
+      'unit     failed         7         1         1          2 min 5 s',
       'lab      not run        -         -         -          -',
       'install  not run        -         -         -          -',
       '',
       'unit: exit status 2',
       'lab, install: run it as root',
+      '',
+      'Failed: a sum is right',
+      '  | Error: got',
+      '  | 3 apples',
       '',
     ]);
   });
@@ -45,7 +49,12 @@ describe('the summary of a test run', () => {
   it('shows ten files, from all suites together', () => {
     const outcomes = [0, 1].map((odd): Outcome => {
       const times = Array.from({ length: 8 }, (_, at) => ({ file: `file-${2 * at + odd}`, ms: 2 * at + odd }));
-      return { name: `suite-${odd}`, kind: 'passed', ms: 0, tally: { passed: 8, failed: 0, skipped: 0, files: times } };
+      return {
+        name: `suite-${odd}`,
+        kind: 'passed',
+        ms: 0,
+        tally: { passed: 8, failures: [], skipped: 0, files: times },
+      };
     });
     expect(
       renderSummary(outcomes)
