@@ -48,6 +48,14 @@ describe('ts', () => {
     });
   }
 
+  it('gives a new server of a watched group the port of a server, not that of an arbitrator', async () => {
+    const arbitrator = sampleServer({ server: serverId('10.0.0.5:4567'), role: null });
+    const servers = [arbitrator, sampleServer({ server: serverId('10.0.0.6:3306') })];
+    const order = servers.map(({ server }) => server);
+    bed.supervisor.snapshots = [sampleSnapshot({ leadership: 'watching', master: null, order, servers })];
+    expect((await run('add', 'host', '10.0.0.8', '--dry-run')).stdout).to.include('add 10.0.0.8:3306');
+  });
+
   it('refuses an invalid host name', async () => {
     expect((await run('add', 'host', 'ts 04')).stderr).to.include('E_HOST_NAME');
     expect(kinds()).to.deep.equal([]);
