@@ -94,6 +94,16 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     await admin.query(`alter database ${APP} reset default_transaction_read_only`).finally(() => admin.close());
   });
 
+  it('can be checked although transactions are serializable by default, which a standby refuses', async () => {
+    await master.server.sql('alter role quorate set default_transaction_isolation = serializable');
+    const query = "select rolname from pg_roles where rolconfig::text ~ 'serializable'";
+    for (const { server } of lab.others(master))
+      await waitFor('the default on a standby', async () => (await server.sql(query)).length > 0);
+    const { code, stdout, stderr } = await tsOn(master, 'check', 'replication');
+    await master.server.sql('alter role quorate reset default_transaction_isolation');
+    expect(code, stdout + stderr).to.equal(0);
+  });
+
   it('lose nothing in a switchover, and need no rewind', async () => {
     await lab.startWriters(master, { isHostile: true });
     const output = await agentLogDuring(master, async () => {
