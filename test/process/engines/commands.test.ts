@@ -79,7 +79,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(3 - old);
   });
 
-  it('lets a slow follow finish on a server that claims to be the master @long', async () => {
+  it('lets a slow follow finish on a server that claims to be the master', async () => {
     const master = await served();
     const follows = volumes.path(3 - master, 'follows');
     writeFileSync(slow(), '');
@@ -130,7 +130,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(await served()).to.equal(master);
   });
 
-  it('does not promote a replica that has lost its copy since it was linked @long', async () => {
+  it('does not promote a replica that has lost its copy since it was linked', async () => {
     const master = await served();
     const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
     writeFileSync(trap(3 - master), `echo '${JSON.stringify({ ...check, incomplete: true })}'; exit`);
