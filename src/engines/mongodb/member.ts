@@ -62,14 +62,14 @@ export class MongoMember implements WatchedServer {
     this.client = new DirectClient(server, set);
   }
 
-  /** Reuses the last report for a few seconds, as long as `hello` shows no change. */
+  /** Reuses the last report for a few seconds, as long as neither `hello` nor another member shows a change. */
   async probe(timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#set;
     const [view, report] = [this.view, this.#report];
     if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.refresh(timeoutMs);
     const hello = await this.client.run({ hello: 1 }, timeoutMs).catch((error: unknown) => error);
     if (hello instanceof ProbeFailure) return ((this.view = null), hello.result);
-    return isUnchanged(hello, view) ? report.result : this.refresh(timeoutMs);
+    return isUnchanged(hello, view) && this.#agreesWithMembers(view) ? report.result : this.refresh(timeoutMs);
   }
 
   /** Reads the full state, bypassing the cached report. */
@@ -130,6 +130,14 @@ export class MongoMember implements WatchedServer {
       own,
       config: known !== undefined && known.version === own.configVersion ? known : await this.readConfig(timeoutMs),
     };
+  }
+
+  /** Whether the members that work according to the view are those that say so themselves. */
+  #agreesWithMembers({ status }: MemberView): boolean {
+    return [...this.#set.members.values()].every(({ name, view }) => {
+      const listed = status.members.find((each) => each.name === name);
+      return USUAL_STATES.has(listed?.stateStr ?? '') === USUAL_STATES.has(view?.own.stateStr ?? '');
+    });
   }
 
   #requireSet(name: string): void {

@@ -98,6 +98,11 @@ export function describeReplicaSet<Set extends MongoSet>(
     });
 
     it('steps down for a drain', async () => {
+      // The primary may hear of a member's return later than the monitors.
+      await waitFor(
+        'no blocker',
+        async () => (await fleet.ts(1, 'drain', fleet.address(primary), '--dry-run')).code === 0,
+      );
       expect((await fleet.ts(1, 'drain', fleet.address(primary))).said).to.match(
         /is now the primary[^]*is safe to restart/,
       );

@@ -1,4 +1,9 @@
 import { expect } from 'chai';
+import { serverId } from '../../../sentinel/index.js';
+import { mongodbDefaults } from '../../../src/engines/mongodb/keys.js';
+import { MongoMember, type ReplicaSet } from '../../../src/engines/mongodb/member.js';
+import { steerMongodb } from '../../../src/engines/mongodb/steering.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
 import { startStandIn } from '../../kit/fleet/mongo-set.js';
 import { GROUP, describeReplicaSet } from './mongodb-replica-set.js';
 
@@ -10,6 +15,29 @@ describeReplicaSet('stand-in', startStandIn, (state) => {
     states[secondary - 1] = 'STARTUP2';
     await fleet.shows(1, GROUP, /^degraded[^]*replica \S+ - startup2[^]*working: 2\/3[^]*a restart would discard/);
     states[secondary - 1] = 'SECONDARY';
+  });
+
+  it("counts a member that has left or returned at once, although the primary's report is recent", async () => {
+    const { fleet, set, primary, secondary } = state();
+    const servers = fleet.addresses.map((address) => serverId(`${address}:27017`));
+    const access = {
+      auth: null,
+      tls: null,
+      settings: mongodbDefaults(),
+      clientName: 'test',
+      address: fleet.address(1),
+    };
+    const probed: ReplicaSet = { ...access, timers: createManualTimers(), servers, members: new Map() };
+    for (const server of servers) probed.members.set(server, new MongoMember(server, probed));
+    const members = [...probed.members.values()];
+    const blockerIf = async (stateOfSecondary: string) => {
+      set.states[secondary - 1] = stateOfSecondary;
+      for (const n of [secondary, (secondary % 3) + 1, primary]) await members[n - 1]?.probe(10_000);
+      return steerMongodb(probed).whyNeeded(serverId(`${fleet.address(primary)}:27017`));
+    };
+    const blockers = [await blockerIf('SECONDARY'), await blockerIf('RECOVERING'), await blockerIf('SECONDARY')];
+    await Promise.all(members.map((member) => member.close()));
+    expect(blockers).to.deep.equal([null, '1 voting members with data would be left, and 2 are needed', null]);
   });
 
   it('refuses changes with two primaries, or without a successor that has caught up', async () => {
