@@ -5,9 +5,13 @@
 // ended. This listens in the process that runs the tests, and leaves mocha's output as it is.
 
 import { openSync, writeSync } from 'node:fs';
+import { config } from 'chai';
 import Mocha from 'mocha';
 import { killDescendants } from './descendants.js';
 import type { TallyLine } from './mocha.js';
+
+// By default, a failed assertion shows only 40 characters of a value, such as the output of a command.
+config.truncateThreshold = 1000;
 
 const tally = openSync(process.env['TALLY_FILE'] ?? '/dev/null', 'a');
 const { prototype } = Mocha.Runner;
