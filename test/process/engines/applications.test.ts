@@ -154,7 +154,7 @@ describe('application groups', () => {
       await waitFor('a token', () => second.token !== null);
       expect(await first.replaceCheckpoint(null, 'late').catch(String)).to.include('is not the leader');
       for (const n of [1, 3]) fleet.monitors.get(n)?.kill('SIGSTOP');
-      await waitFor('the end of the lease', () => second.token === null, 2500);
+      await waitFor('the end of the lease', () => second.token === null);
     } finally {
       for (const n of [1, 3]) fleet.monitors.get(n)?.kill('SIGCONT');
       await second.leave();
