@@ -8,7 +8,7 @@ import { lagBehind } from '../model/position.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { isAnswering, replicaEligibility, successors } from './successor.js';
+import { hasNoSuccessor, isAnswering, replicaEligibility } from './successor.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 
 /** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
@@ -59,7 +59,7 @@ export function noReplica(state: State): Outcome {
 
 /** The refusal of a change that needs the master. It advises waiting only if a failover is possible. */
 export function masterDown(state: State, master: ServerId): Outcome {
-  if (state.isOdown && serversOf(state).length > 1 && successors(state).length === 0) return noReplica(state);
+  if (serversOf(state).length > 1 && hasNoSuccessor(state)) return noReplica(state);
   if (isMasterFixed(state)) return { kind: 'fixedMasterDown', master };
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };
 }

@@ -59,6 +59,11 @@ export function successors(state: State, allowance: Allowance = { acceptLossByte
   return rank(candidatesOf(state), rules).map((candidate) => candidate.server);
 }
 
+/** Whether the master is down, and no server could replace it without an operator. */
+export function hasNoSuccessor(state: State): boolean {
+  return state.isOdown && successors(state).length === 0;
+}
+
 /**
  * The probable successors, best first, in an order that all monitors agree on. Positions are ignored while responses
  * are slow, because each monitor would see its local server as the most advanced.

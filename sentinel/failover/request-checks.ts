@@ -36,6 +36,7 @@ import {
   isReachable,
   isSeenSince,
   presentMaster,
+  hasNoSuccessor,
   successors,
   whyUnfit,
 } from '../detection/successor.js';
@@ -312,10 +313,6 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   if (running === undefined) return isAmending(state) ? null : { kind: 'failoverUnderway' };
   if (running.change.kind === 'checkpoint') return null;
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
-}
-
-function hasNoSuccessor(state: State): boolean {
-  return state.isOdown && successors(state).length === 0;
 }
 
 /** Why the requested change is impossible now; null if it is possible. */

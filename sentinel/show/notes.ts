@@ -44,6 +44,7 @@ import {
   isAnswering,
   isReachable,
   soleMaster,
+  hasNoSuccessor,
   successors,
   whyUnfit,
 } from '../detection/successor.js';
@@ -364,7 +365,7 @@ function failoverNotes(state: State): readonly Note[] {
     const isEmptied = target !== null && hasLostWrites(state, target, healthOf(state, target).report?.position ?? null);
     if (!isEmptied || successors(state).length > 0) return [{ kind: 'promotionUnderway', target, master }];
   }
-  if (groupState === null || !state.isOdown || !hasQuorum(state) || successors(state).length > 0) return [];
+  if (groupState === null || !hasQuorum(state) || !hasNoSuccessor(state)) return [];
   const { master, order } = groupState;
   if (order.length === 1) return [{ kind: 'onlyServerDown', server: master }];
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
