@@ -24,9 +24,10 @@ const { only, by, ...seeds } = new Command('npm run mutants --')
   .opts<{ only?: RegExp; by?: string; seeds: number; from: number; jobs: number }>();
 
 const wanted = MUTANTS.filter(({ rule }) => only?.test(rule) ?? true);
+const stop = new AbortController();
 const tree = copyProject();
 const detectors = [
-  { name: 'tests', min: wanted.length, detected: 0, find: ({ file }: Mutant) => failedTest(tree, file) },
+  { name: 'tests', min: wanted.length, detected: 0, find: ({ file }: Mutant) => failedTest(tree, stop.signal, file) },
   {
     name: 'seeds',
     min: Math.min(MIN_DETECTED_BY_SEEDS, wanted.length),
@@ -37,7 +38,7 @@ const detectors = [
 
 print(`${wanted.length} mutants; ${seeds.seeds} seeds from ${seeds.from} for each`);
 // A test that fails without any change would count as detected for every mutant.
-const failed = by === 'seeds' ? null : await failedTest(tree);
+const failed = by === 'seeds' ? null : await failedTest(tree, stop.signal);
 if (failed !== null) throw new Error(`the unmodified core fails: ${failed}`);
 for (const mutant of wanted) await tryMutant(mutant);
 for (const { name, detected, min } of detectors)
@@ -48,7 +49,10 @@ process.exitCode = detectors.every(({ detected, min }) => detected >= min) ? 0 :
 function copyProject(): string {
   const copy = mkdtempSync(join(tmpdir(), 'quorate-mutants-'));
   process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
-  process.once('SIGINT', () => process.exit(130));
+  process.once('SIGINT', () => {
+    stop.abort();
+    process.exit(130);
+  });
   const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' });
   for (const file of files.trim().split('\n')) cpSync(join(ROOT, file), join(copy, file), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));

@@ -14,12 +14,6 @@ export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop'> {
 }
 
 const KEPT_CHARACTERS = 4096;
-/** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
-const V8_FLAGS = [
-  '--min-semi-space-size=16',
-  '--max-inlined-bytecode-size-cumulative=200',
-  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
-];
 
 export function thisMachine({ history, selection, ...launching }: MachineOptions): Machine {
   return {
@@ -56,10 +50,7 @@ async function run(suite: Suite, { grep, paths }: Selection, options: LaunchOpti
   }
   const files = filesOf(suite).filter((file) => paths.length === 0 || isBelow(file, paths));
   say(`> ${name}: ${files.length === 1 ? files[0] : `${files.length} files`}`);
-  const flags = ['--grep', `^${work.isShort ? '(?![^]*@long)' : ''}[^]*(?:${grep ?? ''})`];
-  const env = { SHORT_TESTS: work.isShort ? '1' : '' };
-  const node = work.node ?? [process.execPath, ...V8_FLAGS];
-  return await runMocha({ files, mode: work.mode, node, flags }, { ...options, env });
+  return await runMocha({ ...work, files, grep: grep ?? '' }, options);
 }
 
 function say(line: string): void {

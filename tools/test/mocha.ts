@@ -25,10 +25,14 @@ export interface MochaRun {
   /** Absolute, or relative to the root of the checkout. */
   readonly files: readonly string[];
   readonly mode: Mode;
-  /** The command that starts Node. */
-  readonly node: CommandLine;
+  /** Leaves out the tests that have `@long` in their titles, and samples the sweeps. */
+  readonly isShort: boolean;
+  /** A regular expression that selects tests by their titles. */
+  readonly grep?: string;
+  /** Starts another version of Node. */
+  readonly node?: CommandLine;
   /** For mocha. */
-  readonly flags: readonly string[];
+  readonly flags?: readonly string[];
 }
 
 export interface Tally {
@@ -72,6 +76,12 @@ const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
+/** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
+const V8_FLAGS = [
+  '--min-semi-space-size=16',
+  '--max-inlined-bytecode-size-cumulative=200',
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+];
 const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
 /** `options.cwd` is the root of the checkout. A run without any test, or with a skipped one, is a failure. */
@@ -85,7 +95,8 @@ export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<R
     // Compiled tests need no tsx. With any option for Node, mocha would start another process, without the flags of `node`.
     const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
     writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: undefined }));
-    const session = { ...run, compiled, directory, options };
+    const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
+    const session = { ...run, compiled, directory, options: { ...options, env } };
     const { failure, tally } = run.mode === 'isolated' ? await runIsolated(session) : await runTogether(session);
     return { failure: failure ?? hiddenFailure(tally), tally };
   } finally {
@@ -139,9 +150,11 @@ async function runAlone(session: Session, file: string, prefix: string): Promise
   return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, cpuMs })) } };
 }
 
-function commandFor({ node, flags, compiled, directory }: Session, files: readonly string[]): CommandLine {
+function commandFor(session: Session, files: readonly string[]): CommandLine {
+  const { node = [process.execPath, ...V8_FLAGS], flags = [], isShort, grep = '', compiled, directory } = session;
+  const titles = `^${isShort ? '(?![^]*@long)' : ''}[^]*(?:${grep})`;
   const mocha = [MOCHA, '--config', join(directory, SETTINGS), '--require', compiled.moduleOf(PLUGIN), ...flags];
-  return [...node, '--enable-source-maps', ...mocha, ...files.map(compiled.moduleOf)];
+  return [...node, '--enable-source-maps', ...mocha, '--grep', titles, ...files.map(compiled.moduleOf)];
 }
 
 /** `exit` is the result of `launch`. A test that ends the process with status 0 must not hide the tests after it. */

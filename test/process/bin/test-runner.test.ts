@@ -113,10 +113,7 @@ describe('mocha under the test runner', () => {
     });
     const output = openSync(join(directory, 'output'), 'w');
     try {
-      return await runMocha(
-        { files, mode, node: [process.execPath], flags: [] },
-        { cwd: ROOT, stop, output, env: { SHARED: directory } },
-      );
+      return await runMocha({ files, mode, isShort: true }, { cwd: ROOT, stop, output, env: { SHARED: directory } });
     } finally {
       closeSync(output);
     }
