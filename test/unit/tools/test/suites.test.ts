@@ -18,7 +18,7 @@ describe('the table of test suites', () => {
 
   it('has each other test file in exactly one suite that .ci/run runs', () => {
     const isInCi = ({ name, stage }: Suite) =>
-      stage !== 'all' || new RegExp(`test:all --.* ${name}\\b`).test(readText('.ci/run'));
+      stage !== 'all' || new RegExp(`suites\\+?=\\(${name}\\)`).test(readText('.ci/run'));
     expect(testFiles('.test.ts').filter((file) => suitesOf(file).filter(isInCi).length !== 1)).to.deep.equal([]);
   });
 
