@@ -19,7 +19,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { useAgentGroups, type AgentGroup } from '../../kit/lab/postgres/agent-group.js';
 import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
-import { promote } from '../../kit/lab/postgres/commands.js';
+import { forkAndFollow, promote } from '../../kit/lab/postgres/commands.js';
 
 const MB = 1024 * 1024;
 const slowly = (rate: string) => ({ pg_basebackup: `set -- --no-sync --max-rate=${rate} "$@"` });
@@ -117,6 +117,19 @@ describe('a clone of PostgreSQL', () => {
     await group.beginClone(standby, successor);
     await expectSameData(successor, standby);
     expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
+  });
+
+  it('replaces the data of an agent that died in a rewind, which are not served meanwhile', async () => {
+    const group = groupOf({ before: { pg_rewind: 'kill -KILL $PPID' } });
+    const [former, master] = await group.startPair();
+    await forkAndFollow(former, master);
+    await waitFor('the end of the agent', async () => (await former.send({ kind: 'ended' })).kind === 'absent');
+    await former.restartAgent({});
+    await former.reports('no data', ({ hasData }) => !hasData);
+    await former.send({ kind: 'follow', master: master.id, mayDiscard: false });
+    await former.answers();
+    expect([await former.has('kept'), await former.has('lost')]).to.deep.equal([true, false]);
+    expect(former.agentLog()).to.include('server cloned');
   });
 
   it('fetches only the differences after a rewind was interrupted', async () => {

@@ -326,16 +326,6 @@ describe('PostgreSQL pitfalls', () => {
     await lab.awaitSameRows(master);
   });
 
-  it('a rewind that is interrupted ends as a clone, and the half-rewound data are never served', async () => {
-    await lab.startWriters(master, { isHostile: true });
-    await replaced(lab, master, lab.cutOff(master));
-    await lab.repair();
-    await waitFor('the rewind', () => existsSync(`${master.server.dataDir}.quorate/unusable`));
-    master.agent.kill('SIGKILL');
-    await master.agent.ended();
-    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('server cloned');
-  });
-
   it('a standby follows a master with a higher max_connections', async () => {
     await master.server.sql('alter system set max_connections = 120');
     await Promise.all(lab.others(master).map(({ monitor }) => monitor.stop(3000)));
