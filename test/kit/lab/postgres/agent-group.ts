@@ -1,6 +1,6 @@
 // Three PostgreSQL hosts with agents but no monitors, for tests of the agent.
 
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -8,6 +8,7 @@ import { APP } from '../../../../tools/local-hosts/postgres/postgres-host.js';
 import { runCommand } from '../../run-command.js';
 import { freshHost } from '../../servers/loopback.js';
 import { AgentHost, type HostOptions } from './agent-host.js';
+import { logTails } from './log-tails.js';
 
 /** The data directories start empty, and nothing is running. */
 export class AgentGroup {
@@ -50,14 +51,6 @@ export class AgentGroup {
     return [master, standby];
   }
 
-  /** The ends of the logs of all agents and servers. */
-  logTails(): string {
-    const logs = this.hosts
-      .flatMap(({ files }) => [join(files.home, '../agent.log'), files.logFile])
-      .filter(existsSync);
-    return logs.map((file) => `--- ${file}\n${readFileSync(file, 'utf8').slice(-6000)}\n`).join('');
-  }
-
   async close(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.close()));
     rmSync(this.#dir, { recursive: true, force: true, maxRetries: 5 });
@@ -86,7 +79,8 @@ async function copyDatabase(host: AgentHost): Promise<void> {
 export function useAgentGroups(): (...given: ConstructorParameters<typeof AgentGroup>) => AgentGroup {
   const groups: AgentGroup[] = [];
   afterEach(async function () {
-    if (this.currentTest?.state === 'failed') for (const group of groups) process.stderr.write(group.logTails());
+    if (this.currentTest?.state === 'failed')
+      process.stderr.write(logTails(groups.flatMap(({ hosts }) => hosts).map(({ files }) => files)));
     await Promise.all(groups.splice(0).map((group) => group.close()));
   });
   return (...given) => {

@@ -1,7 +1,7 @@
 // The PostgreSQL lab: hosts with a server, an agent and a monitor, their faults, and the final accounting of rows.
 
 import { execFile } from 'node:child_process';
-import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { GroupDocument } from '../../../../src/api/group.js';
 import type { Address } from '../../../../src/platform/endpoint/host-port.js';
@@ -17,6 +17,7 @@ import { beginLab } from '../hosts/lifecycle.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import { createNetwork, type Network } from '../hosts/network.js';
 import { BIN, filesOf, writeConfig, type Files } from './host-files.js';
+import { logTails } from './log-tails.js';
 import { rowReport, type RowReport } from './row-report.js';
 import type { Lapse } from '../writes/set-report.js';
 import { Writers } from './writers.js';
@@ -267,12 +268,11 @@ export class PostgresLab {
   }
 
   /** The end of each log, to explain a failure. */
-  logTail(lines = 25): string {
-    const tail = (file: string): string =>
-      `--- ${file}\n${existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n').slice(-lines).join('\n') : ''}`;
-    return this.hosts
-      .flatMap(({ dir, server }) => [join(dir, 'quorated.log'), join(dir, 'agent.log'), server.logFile].map(tail))
-      .join('\n');
+  logTail(count?: number): string {
+    return logTails(
+      this.hosts.map(({ server }) => server),
+      count,
+    );
   }
 
   /** Deletes the server's data, as if its disk had been replaced. */

@@ -29,8 +29,7 @@ export function usePostgresLab(
     if (lab !== null) take(lab, await lab.settle());
   });
   afterEach(async function () {
-    if (this.currentTest?.state === 'failed')
-      process.stderr.write(`${lab?.logTail(Number(process.env['LINES'] ?? 25))}\n`);
+    if (this.currentTest?.state === 'failed') process.stderr.write(`${lab?.logTail()}\n`);
     await lab?.writers.stop();
     lab?.writers.forget();
     await lab?.repair();
