@@ -97,11 +97,14 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   });
 
   // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that is still syncing.
-  for (const time of ['once', 'again soon after', 'and a third time']) {
-    it(`fail over without waiting for a timeout when the process of the master is killed, ${time}`, async () => {
-      expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(TIMED_OUT_MS);
-    });
-  }
+  it('fail over without waiting for down_after when the process of the master is killed, three times in a row', async () => {
+    await site.host('10.0.0.5').run('ts config set lease 5s && ts config set down_after 2m');
+    for (let time = 0; time < 3; time++) {
+      await gapAfter('kill -KILL $(pidof redis-server)');
+      await site.settle();
+    }
+    await site.host('10.0.0.5').run('ts config unset down_after && ts config unset lease');
+  });
 
   // Whether a write fails depends on the speed of the machine. The lab shows that with a long lease.
   it('keep the master when its monitor is killed or restarted', async () => {

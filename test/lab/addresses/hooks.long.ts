@@ -12,6 +12,7 @@ import type { Lab } from '../../kit/lab/lab.js';
 import { openLab } from '../../kit/lab/open-lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 describe('a virtual address that is moved by the commands of a cloud', () => {
   let lab: Lab;
@@ -39,20 +40,16 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   after(() => lab?.close());
 
   /** Waits until another host has the master and accepts writes. Returns the number of that host. */
-  const successor = async (timeoutMs = 10_000): Promise<number> => {
+  const successor = async (): Promise<number> => {
     let found = 0;
-    await lab.waitFor(
-      'another master that takes writes',
-      async () => {
-        const [asked = 0] = lab.others(old);
-        const { master } = await documentOf(lab.host(asked));
-        found = lab.hosts.find(({ address }) => address === master)?.number ?? 0;
-        if (found === old || found === 0) return `the master is ${master}`;
-        const refusal = await lab.host(found).ask('redis', 'SET', 'successor', 'here').catch(String);
-        return refusal === 'OK' ? null : String(refusal);
-      },
-      timeoutMs,
-    );
+    await lab.waitFor('another master that takes writes', async () => {
+      const [asked = 0] = lab.others(old);
+      const { master } = await documentOf(lab.host(asked));
+      found = lab.hosts.find(({ address }) => address === master)?.number ?? 0;
+      if (found === old || found === 0) return `the master is ${master}`;
+      const refusal = await lab.host(found).ask('redis', 'SET', 'successor', 'here').catch(String);
+      return refusal === 'OK' ? null : String(refusal);
+    });
     return found;
   };
   const expectAt = async (host: number) => {
@@ -143,8 +140,8 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
       for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
       if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
       else await switchOverFrom(lab, old);
-      // A hook is killed after 10 s.
-      const next = await successor(5000);
+      const next = await successor();
+      await waitFor('a hook that has outlasted the change of master', () => cloud.isStillHanging(verb));
       cloud.repair();
       if (verb === 'release') return await expectAt(next);
       // The claim that hangs is cancelled when the host may no longer have the address.

@@ -26,7 +26,7 @@ const COMMAND = `#!/bin/sh
 cloud=$1 host=$2 namespaces=$3 verb=$4 address=$5 interface=$6
 case $(cat "$cloud/$verb-$host" 2>/dev/null) in
   fails) echo "$verb is refused: over the quota" >&2; exit 1 ;;
-  hangs) sleep 60 ;;
+  hangs) echo $$ >>"$cloud/hung-$verb"; sleep 60 ;;
 esac
 exec 9>"$cloud/lock"
 flock 9
@@ -74,6 +74,11 @@ export class AddressCloud {
   owner(): number | null {
     const file = join(this.#dir, 'owner');
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : null;
+  }
+
+  /** Whether the first call that hung is still running. Throws if none has hung. */
+  isStillHanging(verb: CloudVerb): boolean {
+    return existsSync(`/proc/${Number.parseInt(readFileSync(join(this.#dir, `hung-${verb}`), 'utf8'), 10)}`);
   }
 
   /** The claims and releases so far. */
