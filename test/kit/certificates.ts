@@ -1,12 +1,15 @@
-// TLS certificates for tests, generated with openssl.
+// TLS certificates for tests, as an operator's own authority would issue them.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import 'reflect-metadata';
+import { KeyObject, webcrypto } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isIP } from 'node:net';
-import { runCommand } from './run-command.js';
+import type { Extension } from '@peculiar/x509';
 
-const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
+const DAY_MS = 86_400_000;
 
 /** A test CA, and one certificate that serves both servers and clients. */
 export interface Certificates {
@@ -17,47 +20,49 @@ export interface Certificates {
   remove(): Promise<void>;
 }
 
+/** They are valid for a day. */
 export async function makeCertificates(addresses: readonly string[]): Promise<Certificates> {
   const dir = await mkdtemp(join(tmpdir(), 'quorate-certificates-'));
-  const at = (name: string): string => join(dir, name);
-  await openssl(
-    'req',
-    '-x509',
-    ...NEW_KEY,
-    '-days',
-    '1',
-    '-subj',
-    '/CN=ca',
-    '-keyout',
-    at('ca.key'),
-    '-out',
-    at('ca.pem'),
-  );
-  await openssl('req', ...NEW_KEY, '-subj', '/CN=server', '-keyout', at('server.key'), '-out', at('server.csr'));
-  await writeFile(
-    at('extensions'),
-    `subjectAltName=${addresses.map((address) => `${isIP(address) === 0 ? 'DNS' : 'IP'}:${address}`).join(',')}\n`,
-  );
-  const signer = ['-CA', at('ca.pem'), '-CAkey', at('ca.key'), '-CAcreateserial', '-extfile', at('extensions')];
-  await openssl('x509', '-req', '-days', '1', ...signer, '-in', at('server.csr'), '-out', at('server.pem'));
-  const files = { ca: at('ca.pem'), cert: at('server.pem'), key: at('server.key') };
-  const [ca, cert, key] = await Promise.all([files.ca, files.cert, files.key].map((file) => readFile(file, 'utf8')));
-  return { ca: ca ?? '', cert: cert ?? '', key: key ?? '', files, remove: () => rm(dir, { recursive: true }) };
+  const issued = await issue(addresses, new Date());
+  const files = { ca: join(dir, 'ca.pem'), cert: join(dir, 'server.pem'), key: join(dir, 'server.key') };
+  await writeFile(files.ca, issued.ca);
+  await writeFile(files.cert, issued.cert);
+  await writeFile(files.key, issued.key, { mode: 0o600 });
+  return { ...issued, files, remove: () => rm(dir, { recursive: true }) };
 }
 
 /** Writes `cert` and `key` into the directory: a certificate for `address` that expired years ago. */
 export async function makeExpired(dir: string, address: string): Promise<void> {
-  const at = (name: string): string => join(dir, name);
-  const lines = ['[ca]', 'default_ca=own', '[own]', `database=${at('index')}`, `new_certs_dir=${dir}`, 'policy=policy'];
-  const more = ['default_md=sha256', 'rand_serial=yes', 'x509_extensions=names', '[policy]', 'CN=supplied', '[names]'];
-  await writeFile(at('index'), '');
-  await writeFile(at('ca.conf'), [...lines, ...more, `subjectAltName=IP:${address}`, ''].join('\n'));
-  await openssl('req', '-new', ...NEW_KEY, '-subj', '/CN=server', '-keyout', at('key'), '-out', at('request'));
-  const files = ['-config', at('ca.conf'), '-keyfile', at('key'), '-in', at('request'), '-out', at('cert')];
-  const dates = ['-startdate', '20200101000000Z', '-enddate', '20200102000000Z'];
-  await openssl('ca', '-batch', '-selfsign', '-notext', ...files, ...dates);
+  const { cert, key } = await issue([address], new Date('2020-01-01'));
+  await writeFile(join(dir, 'cert'), cert);
+  await writeFile(join(dir, 'key'), key, { mode: 0o600 });
 }
 
-function openssl(...args: readonly string[]): Promise<string> {
-  return runCommand('openssl', args);
+async function issue(addresses: readonly string[], notBefore: Date) {
+  const x509 = await import('@peculiar/x509');
+  const generateKeys = () => webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const [authority, server] = [await generateKeys(), await generateKeys()];
+  const sign = async (subject: string, { publicKey }: webcrypto.CryptoKeyPair, extension: Extension) => {
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject,
+      publicKey,
+      notBefore,
+      notAfter: new Date(notBefore.getTime() + DAY_MS),
+      issuer: 'CN=ca',
+      signingKey: authority.privateKey,
+      signingAlgorithm: ALGORITHM,
+      extensions: [
+        extension,
+        await x509.SubjectKeyIdentifierExtension.create(publicKey),
+        await x509.AuthorityKeyIdentifierExtension.create(authority.publicKey),
+      ],
+    });
+    return `${certificate.toString('pem')}\n`;
+  };
+  const names = addresses.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
+  return {
+    ca: await sign('CN=ca', authority, new x509.BasicConstraintsExtension(true, undefined, true)),
+    cert: await sign('CN=server', server, new x509.SubjectAlternativeNameExtension(names)),
+    key: KeyObject.from(server.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString(),
+  };
 }

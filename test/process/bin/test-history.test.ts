@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { History } from '../../../../tools/test/history.js';
-import type { Outcome } from '../../../../tools/test/run.js';
-import { readText } from '../../../kit/source/source-tree.js';
+import { History } from '../../../tools/test/history.js';
+import type { Outcome } from '../../../tools/test/run.js';
+import { readText } from '../../kit/source/source-tree.js';
 
 describe('the history of test runs', () => {
   let root = '';
