@@ -38,7 +38,7 @@ export class Bed extends Site {
 
   async waitForStatus(server: number, wanted: RegExp, seenBy: number): Promise<void> {
     const what = `status ${wanted} of server ${server}, seen by monitor ${seenBy}`;
-    await waitFor(what, async () => wanted.test(await this.status(server, seenBy)), 15_000);
+    await waitFor(what, async () => wanted.test(await this.status(server, seenBy)));
   }
 
   /**

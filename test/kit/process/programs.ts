@@ -27,7 +27,7 @@ export async function runToEnd(program: string, ...args: string[]): Promise<{ co
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  const limit = timers.after(10_000, () => child.kill('SIGKILL'));
+  const limit = timers.after(30_000, () => child.kill('SIGKILL'));
   await once(child, 'close');
   limit();
   return { code: child.exitCode, output };

@@ -12,7 +12,7 @@ describe('a redis.conf that another program changes', function () {
   const fileOf = (n: number): string => join(bed.server(n).dir, 'redis.conf');
   const textOf = (n: number): string => readFileSync(fileOf(n), 'utf8');
   const awaitEnd = (n: number, line: string) =>
-    waitFor(`"${line}" at the end of the file of server ${n}`, async () => textOf(n).endsWith(`\n${line}\n`), 15_000);
+    waitFor(`"${line}" at the end of the file of server ${n}`, async () => textOf(n).endsWith(`\n${line}\n`));
   const WITHHOLDING = 'repl-diskless-sync-delay 2147483647';
 
   /** What the server has started with, before any monitor can change it. */
@@ -45,7 +45,7 @@ describe('a redis.conf that another program changes', function () {
     const points = '3600 1 300 100 60 10000';
     await bed.redis(2, 'CONFIG', 'SET', 'save', points);
     await bed.redis(2, 'CONFIG', 'REWRITE');
-    await waitFor('the save points', async () => textOf(2).includes(`\nsave ${points}\n`), 15_000);
+    await waitFor('the save points', async () => textOf(2).includes(`\nsave ${points}\n`));
     await restarted(2);
     expect(await bed.server(2).cli('CONFIG', 'GET', 'save')).to.equal(`save\n${points}`);
   });

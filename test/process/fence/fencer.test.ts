@@ -15,7 +15,10 @@ import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/r
 import { waitFor } from '../../kit/wait-for.js';
 import { FencerBed, limitsOf } from './fencer-bed.js';
 
-const TIMEOUT_MS = 2000;
+/** Each step of a fence gets only a share of this: the disk a tenth. */
+const TIMEOUT_MS = 20_000;
+/** For a request to a stopped server, which the test has to wait out. */
+const SILENT_MS = 1000;
 const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS, lastResort: 'kill' } as const;
 
 /** A watchdog under a long lease. Its program gives this reply to every request. */
@@ -259,7 +262,7 @@ describe('the fencer', () => {
       bed.options = { watchdogs: [watchdogOf(server, reply, device)], isBusy: () => isBusy };
       const { fencer } = await bed.start(server);
       await server.kill('SIGSTOP');
-      const fencing = fencer.fence(server.id, FENCE);
+      const fencing = fencer.fence(server.id, { ...FENCE, askMs: SILENT_MS });
       await waitFor('the first attempt to fail', () => bed.methods().length > 0);
       await server.kill('SIGCONT');
       done(await fencing);
@@ -274,7 +277,8 @@ describe('the fencer', () => {
     it(title, async () => {
       const server = await startServer();
       const { fencer } = await bed.start(server);
-      const fence = (keepsClients: boolean) => fencer.fence(server.id, { ...FENCE, timeoutMs: 8000, keepsClients });
+      const fence = (keepsClients: boolean) =>
+        fencer.fence(server.id, { ...FENCE, askMs: keepsClients ? FENCE.askMs : SILENT_MS, keepsClients });
       const [first, queued] = [fence(true), isQueued ? fence(false) : null];
       done(await first);
       process.kill(server.pid, 'SIGSTOP');

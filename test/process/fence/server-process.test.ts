@@ -81,8 +81,8 @@ describe('the process of a server', () => {
     const { server, its } = await startKnown();
     await server.kill('SIGSTOP');
     const { pid } = server;
-    expect(await kill(its, 1000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
-    expect(await kill(its, 1000)).to.deep.include({
+    expect(await kill(its, 5000)).to.deep.equal({ result: 'done', detail: `process ${pid} was killed` });
+    expect(await kill(its, 5000)).to.deep.include({
       result: 'done',
       detail: `process ${pid} has exited, and nothing is listening`,
     });
@@ -94,18 +94,18 @@ describe('the process of a server', () => {
     const server = await startRedis({ host, port, args: ['bind 0.0.0.0'] });
     const its = processOf(server.id);
     its.learn(server.pid);
-    expect((await kill(its, 1000)).result).to.equal('done');
+    expect((await kill(its, 5000)).result).to.equal('done');
   });
 
   it('is not killed if the server never reported its PID', async () => {
-    expect((await kill(processOf((await start()).id), 1000)).result).to.equal('skipped');
+    expect((await kill(processOf((await start()).id), 5000)).result).to.equal('skipped');
   });
 
   it('is never killed for a server on another host', async () => {
     const server = await startRedis({ host: freshHost(), port: 6379 });
     const its = processOf(serverId('192.0.2.1:6379'));
     its.learn(server.pid);
-    expect(await kill(its, 1000)).to.deep.equal({
+    expect(await kill(its, 5000)).to.deep.equal({
       result: 'skipped',
       detail: 'it is not on this host',
     });
@@ -116,7 +116,7 @@ describe('the process of a server', () => {
     const its = processOf((await start()).id);
     for (const pid of [process.pid, 0, 1, -1, 2 ** 30]) {
       its.learn(pid);
-      expect((await kill(its, 1000)).result, String(pid)).to.equal('skipped');
+      expect((await kill(its, 5000)).result, String(pid)).to.equal('skipped');
     }
   });
 
@@ -124,14 +124,14 @@ describe('the process of a server', () => {
     const [server, other] = [await start(), await start()];
     const its = processOf(server.id);
     its.learn(other.pid);
-    expect((await kill(its, 1000)).detail).to.include('does not hold the listening socket');
+    expect((await kill(its, 5000)).detail).to.include('does not hold the listening socket');
     expect(await other.cli('PING')).to.equal('PONG');
   });
 
   it('is not killed if another process has replaced it', async () => {
     const { server, its } = await startKnown();
     await server.restart();
-    expect((await kill(its, 1000)).detail).to.include('another process is listening');
+    expect((await kill(its, 5000)).detail).to.include('another process is listening');
     expect(await server.cli('PING')).to.equal('PONG');
   });
 

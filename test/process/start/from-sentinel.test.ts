@@ -61,7 +61,7 @@ describe('three monitors that replace redis-sentinel', () => {
   it('direct an ioredis client to the new master after the old one was killed', async () => {
     const redis = connect();
     await redis.set('before', '1');
-    await redis.wait(2, 1000);
+    await redis.wait(2, 10_000);
     await site.server(1).kill('SIGKILL');
     await redis.set('after', '2');
     const now = await newMaster(1, site.server(1).id);

@@ -63,7 +63,7 @@ export class SentinelSite extends Site {
     // A monitor is listed as soon as it responds, but votes only once it has the state of the group.
     for (const n of ALL) {
       const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).startsWith('OK 3 ');
-      await waitFor(`three voters, by monitor ${n}`, countsAll, 15_000);
+      await waitFor(`three voters, by monitor ${n}`, countsAll);
     }
   }
 
@@ -91,7 +91,7 @@ export class SentinelSite extends Site {
   /** Waits until each of these monitors names this server as the master. */
   async waitForAddress(server: string, seenBy: readonly number[]): Promise<void> {
     for (const n of seenBy) {
-      await waitFor(`${server} as master, by monitor ${n}`, async () => (await this.master(n)) === server, 15_000);
+      await waitFor(`${server} as master, by monitor ${n}`, async () => (await this.master(n)) === server);
     }
   }
 
@@ -106,7 +106,7 @@ export class SentinelSite extends Site {
         const areLive = found.every(({ flags }) => flags === 'sentinel');
         return isWell && areLive && found.length === others && following.length === replicas;
       };
-      await waitFor('acquaintance', isKnown, 15_000).catch((cause: unknown) => {
+      await waitFor('acquaintance', isKnown).catch((cause: unknown) => {
         throw new Error(`monitor ${n} does not know ${others} monitors and ${replicas} replicas, but: ${shown}`, {
           cause,
         });

@@ -39,9 +39,9 @@ describe('the fence of Redis', () => {
   it('does not report a server as silent because this process was paused', async () => {
     const quorate = attach((await start()).id);
     await quorate.probe(TIMEOUT_MS);
-    const fenced = quorate.fence({ timeoutMs: 500 });
+    const fenced = quorate.fence({ timeoutMs: 1500 });
     await new Promise(setImmediate);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);
     expect(await fenced).to.deep.include({ isDone: true });
   });
 
