@@ -1,7 +1,7 @@
 import { existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
+import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Volumes } from '../../kit/fleet/volumes.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -134,7 +134,9 @@ describe('a pair of shared volumes with the engine command', () => {
     const master = await served();
     const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
     writeFileSync(trap(3 - master), `echo '${JSON.stringify({ ...check, incomplete: true })}'; exit`);
-    await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('never-synced'));
+    // Any monitor may be the one that decides.
+    for (const n of HOSTS)
+      await waitFor('the exclusion', async () => (await fleet.ts(n, 'why', '--json')).said.includes('never-synced'));
     expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
     rmSync(trap(3 - master));
     expect(await served()).to.equal(master);

@@ -102,12 +102,12 @@ describe('copying diverged writes from Redis', () => {
 
   it('waits while another monitor copies all data', async () => {
     const { master } = await fork();
-    // Redis counts whole seconds, so a delay of 1 may be over at once.
-    await master.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', '2');
+    await master.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
     const copying = copyInto(new Map(), attach(master.id));
     await waitFor('a copy under way', async () => (await master.cli('INFO', 'replication')).includes('port=0'));
     const other = await copyInto(files, attach(master.id), { mayCopyAll: false });
     expect(other).to.deep.equal({ kind: 'large', isUnderway: true });
+    await master.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', '0');
     expect(await copying).to.deep.include({ kind: 'copied' });
   });
 
