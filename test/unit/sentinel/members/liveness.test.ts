@@ -167,8 +167,10 @@ describe('the local monitor of several masters', () => {
   });
 
   it('does not count an acknowledgement that has overtaken a grant and its withdrawal', () => {
-    const monitor = new Monitor(5, 6, 1).pass(250).ack(1).beat(0).grant(0, 0);
-    expect(ends(monitor.pass(250))).to.deep.equal([900]);
+    const monitor = new Monitor(5, 6, 1).pass(250).ack(1).beat(0);
+    const grant = { kind: 'leased', seq: monitor.group(0).pace.seq, withdrawals: 0 } as const;
+    // The duplicate makes the group count its promises again.
+    expect(ends(monitor.hear(0, grant).pass(250).hear(0, grant))).to.deep.equal([900]);
   });
 
   it('does not answer each withdrawal with a request while it asks for two lengths in turn', () => {
