@@ -1,5 +1,6 @@
 // The demo from start to finish: starts the cluster, runs the tour or the interactive session, and cleans up.
 
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { AppError, EXIT, errorStack } from '../../src/platform/errors.js';
 import type { Timers } from '../../src/platform/timers.js';
@@ -9,6 +10,7 @@ import type { Cluster, ClusterPlan } from '../local-hosts/cluster.js';
 import { requireFreePorts } from '../local-hosts/free-ports.js';
 import { quoratedKind } from '../local-hosts/monitor-process.js';
 import { claimRunDirectory } from '../local-hosts/run-directory.js';
+import { ROOT } from '../root.js';
 import { DEMO_USAGE, readDemoOptions, type DemoOptions } from './options.js';
 import { runInteractive } from './interactive.js';
 import { runTour, stepText, type TourStep } from './tour.js';
@@ -146,7 +148,7 @@ async function startDemoCluster({
     addresses,
     dir,
     downAfterMs,
-    redisLines: [],
+    redisLines: [`include "${join(ROOT, 'conf/redis-managed.conf')}"`],
     monitor: quoratedKind(programs),
     timers,
     stop,
