@@ -9,7 +9,8 @@ export interface PacketFilter {
   readonly ask: (request: string) => Promise<string>;
   /** In seconds since boot. */
   readonly uptimeAfter: (ms: number) => string;
-  readonly whoReaches: () => Promise<readonly string[]>;
+  /** Those who are expected may be given longer to get through. */
+  readonly whoReaches: (expected: readonly string[]) => Promise<readonly string[]>;
 }
 
 const [EVERYBODY, MONITOR] = [['monitor', 'other host'], ['monitor']];
@@ -47,7 +48,7 @@ export function describePacketFilter(open: () => PacketFilter): void {
         text.replace('SERVER', server).replace('NOW', uptimeAfter(0)).replace('LATER', uptimeAfter(60_000));
       for (const [request, reply, reaching] of steps) {
         expect((await ask(fill(request))).slice(0, fill(reply).length), request).to.equal(fill(reply));
-        expect(await whoReaches(), request).to.deep.equal(reaching);
+        expect(await whoReaches(reaching), request).to.deep.equal(reaching);
       }
     });
   }

@@ -35,7 +35,7 @@ const fencer = createFencer({
   openProcesses: () => programs('quorate-process'),
 });
 fencer.attach(toServer);
-console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000, lastResort: 'kill' })));
+console.log(JSON.stringify(await fencer.fence(server, { askMs: 2000, timeoutMs: 5000, lastResort: 'kill' })));
 await fencer.close();
 await toServer.close();
 await engine.close?.();

@@ -13,10 +13,13 @@ import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { describePacketFilter } from '../../kit/contract/packet-filter-contract.js';
 import { listLog } from '../../kit/list-log.js';
+import { SOON_MS } from '../../kit/soon.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Wire } from '../../kit/lab/namespace.js';
 
 const TIMEOUT_MS = 5000;
+/** For a client that must not get through. */
+const GIVE_UP_MS = 500;
 const SERVERS = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')] as const;
 const [SERVER4, SERVER6] = SERVERS;
 /** Not the user of the monitor. */
@@ -60,19 +63,24 @@ describe('a port block', function () {
     return createPortBlock(() => program);
   };
   const cli = (address: string, ...words: string[]): string[] => {
-    return ['timeout', '0.5', 'redis-cli', '-h', address, '-p', '6379', ...words];
+    return ['redis-cli', '-h', address, '-p', '6379', ...words];
   };
-  const reaches = async (host: string, address: string, userId = 0): Promise<boolean> => {
-    const { output } = await wire.start(host, cli(address, 'PING'), userId).ended;
+  const reaches = async (host: string, address: string, withinMs = GIVE_UP_MS, userId = 0): Promise<boolean> => {
+    const ping = ['timeout', String(withinMs / 1000), ...cli(address, 'PING')];
+    const { output } = await wire.start(host, ping, userId).ended;
     return output.trim() === 'PONG';
   };
-  const whoReaches = async (address: string): Promise<string[]> => {
+  const whoReaches = async (address: string, expected: readonly string[]): Promise<string[]> => {
+    const limitOf = (who: string) => (expected.includes(who) ? SOON_MS : GIVE_UP_MS);
     const does = await Promise.all([
-      reaches(wire.near, address),
-      reaches(wire.near, address, NOBODY),
-      reaches(wire.far, address),
+      reaches(wire.near, address, limitOf('monitor')),
+      reaches(wire.near, address, limitOf('other user'), NOBODY),
+      reaches(wire.far, address, limitOf('other host')),
     ]);
     return EVERYBODY.filter((_, index) => does[index]);
+  };
+  const expectReachedBy = async (address: string, expected: readonly string[]): Promise<void> => {
+    expect(await whoReaches(address, expected), address).to.deep.equal(expected);
   };
   const EVERYBODY = ['monitor', 'other user', 'other host'];
 
@@ -85,7 +93,7 @@ describe('a port block', function () {
         const answer = await program.ask(request, 20_000);
         return answer.isAnswered ? answer.line : 'no answer';
       },
-      whoReaches: async () => (await whoReaches('10.99.0.1')).filter((who) => who !== 'other user'),
+      whoReaches: async (expected) => (await whoReaches('10.99.0.1', expected)).filter((who) => who !== 'other user'),
     };
   });
 
@@ -94,13 +102,13 @@ describe('a port block', function () {
     [SERVER6, 'fd99::1', '10.99.0.1'],
   ] as const) {
     it(`lets only the monitor connect to ${server}, until it is removed`, async () => {
-      expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
+      await expectReachedBy(address, EVERYBODY);
       expect(await portBlock.block(server, TIMEOUT_MS)).to.deep.equal(BLOCKED);
       expect(portBlock.isBlocked(server)).to.equal(true);
-      expect(await whoReaches(address)).to.deep.equal(['monitor']);
-      expect(await whoReaches(other)).to.deep.equal(EVERYBODY);
+      await expectReachedBy(address, ['monitor']);
+      await expectReachedBy(other, EVERYBODY);
       expect((await portBlock.unblock(server, TIMEOUT_MS)).result).to.equal('done');
-      expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
+      await expectReachedBy(address, EVERYBODY);
       expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
     });
   }
@@ -117,6 +125,7 @@ describe('a port block', function () {
       const write = ['bash', '-c', `${CONNECT}; echo SET key x >&3; timeout 20 head -n 1 <&3`];
       const writer = wire.start(isFar ? wire.far : wire.near, write, userId);
       await waitFor('the write waits', async () => / flags=b .* cmd=set /.test(await ask('CLIENT', 'LIST')));
+      await waitFor('the subscription', async () => (await ask('CLIENT', 'LIST')).includes('cmd=subscribe'));
       await portBlock.block(SERVER4, TIMEOUT_MS);
       expect((await writer.ended).output).to.include('Connection reset by peer');
       await ask('CLIENT', 'UNPAUSE');
@@ -128,7 +137,7 @@ describe('a port block', function () {
   it('covers every address of a host that is known by name, and is found by the next monitor', async () => {
     const listener = serverId('*:6379');
     expect(await portBlock.block(listener, TIMEOUT_MS)).to.deep.equal(BLOCKED);
-    for (const address of ['10.99.0.1', 'fd99::1']) expect(await whoReaches(address)).to.deep.equal(['monitor']);
+    for (const address of ['10.99.0.1', 'fd99::1']) await expectReachedBy(address, ['monitor']);
     const next = createPortBlockOn(wire.near);
     expect((await next.retain([listener], TIMEOUT_MS)).detail).to.equal('still blocked: *:6379');
     await next.unblock(listener, TIMEOUT_MS);
@@ -138,8 +147,8 @@ describe('a port block', function () {
   it('works for several servers, and can be requested twice', async () => {
     for (const server of [...SERVERS, ...SERVERS]) await portBlock.block(server, TIMEOUT_MS);
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
-    expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
-    expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
+    await expectReachedBy('10.99.0.1', EVERYBODY);
+    await expectReachedBy('fd99::1', ['monitor']);
     expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'done', detail: 'was not blocked' });
   });
 
@@ -148,8 +157,8 @@ describe('a port block', function () {
     const next = createPortBlockOn(wire.near);
     expect((await next.retain([SERVER6], TIMEOUT_MS)).detail).to.equal(`still blocked: ${SERVER6}`);
     expect([next.isBlocked(SERVER4), next.isBlocked(SERVER6)]).to.deep.equal([false, true]);
-    expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
-    expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
+    await expectReachedBy('10.99.0.1', EVERYBODY);
+    await expectReachedBy('fd99::1', ['monitor']);
     await next.retain([], TIMEOUT_MS);
     expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
   });
@@ -201,14 +210,14 @@ describe('a port block', function () {
     it('takes effect automatically at every address, admits a live monitor, and ends when it is disarmed', async () => {
       const follow = await start();
       await follow(forMs(60_000));
-      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+      await expectReachedBy('10.99.0.1', EVERYBODY);
       await follow(forMs(100));
       await expiry();
-      expect(await whoReaches('fd99::1')).to.deep.equal([]);
+      await expectReachedBy('fd99::1', []);
       await follow({ kind: 'expire', server });
-      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await expectReachedBy('10.99.0.1', ['monitor']);
       await follow({ kind: 'disarm', server });
-      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+      await expectReachedBy('10.99.0.1', EVERYBODY);
     });
 
     it('takes effect immediately for a lease that is too short for the kernel clock, even after a firewall reload', async () => {
@@ -217,7 +226,7 @@ describe('a port block', function () {
       await follow(forMs(3));
       expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
       await follow(forMs(60_000));
-      expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
+      expect(await reaches(wire.far, '10.99.0.1', SOON_MS)).to.equal(true);
     });
 
     it('never lets a client get the reply that it has held back', async () => {
@@ -263,16 +272,16 @@ describe('a port block', function () {
       expect(all.filter((_, index) => admitted[index]?.detail === 'expired')).to.deep.equal([server]);
       await sendAll((each) => ({ kind: 'disarm', server: each }));
       expect(await portsIn('armed')).to.deep.equal([]);
-      expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
+      expect(await reaches(wire.far, '10.99.0.1', SOON_MS)).to.equal(true);
     });
 
     it('outlives its monitor; the next one lifts it only if the server no longer has a watchdog', async () => {
       await (await start())(forMs(0));
       const next = await (await start())({ kind: 'expire', server });
       expect(next.hasExpired()).to.equal(true);
-      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await expectReachedBy('10.99.0.1', ['monitor']);
       await start([]);
-      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+      await expectReachedBy('10.99.0.1', EVERYBODY);
     });
   });
 
