@@ -16,6 +16,11 @@ const FAMILIES = [
 ] as const;
 const WANTED = { address: ADDRESS, prefix: 32, interfaceName: 'eth0' };
 
+/** A mover reports a repair after it has made it, and repeats an inspection that has timed out. */
+function waitForFinding(mover: MoverClient, text: string): Promise<void> {
+  return waitFor(`the finding "${text}"`, async () => (await mover.findings()).join().includes(text));
+}
+
 describe('virtual address management, on a real kernel', () => {
   let network: Network;
   let movers: MoverClient[] = [];
@@ -112,8 +117,8 @@ describe('virtual address management, on a real kernel', () => {
   it('removes an address that is configured in the system, and reports it', async () => {
     ip(1, 'addr', 'add', `${ADDRESS}/32`, 'dev', 'eth0');
     const mover = await start(1);
+    await waitForFinding(mover, 'remove it from the network configuration, or it will return');
     expect(copies(1)).to.deep.equal([]);
-    expect((await mover.findings()).join()).to.include('remove it from the network configuration, or it will return');
   });
 
   for (const [family, address, prefix] of FAMILIES) {
@@ -170,8 +175,7 @@ describe('virtual address management, on a real kernel', () => {
     const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
     await waitUntil({ what: 'one copy to be left', timeoutMs: SOON_MS, timers, missing: one });
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
-    for (const each of [mover, other])
-      expect((await each.findings()).join()).to.include('remove it from the network configuration');
+    for (const each of [mover, other]) await waitForFinding(each, 'remove it from the network configuration');
     await mover.release();
   });
 
@@ -182,7 +186,7 @@ describe('virtual address management, on a real kernel', () => {
       ip(1, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
       const missing = () => (copies(1, address).length === 1 ? null : 'it is away');
       await waitUntil({ what: 'the address to be back', timeoutMs: SOON_MS, timers, missing });
-      expect((await mover.findings()).join()).to.include('was removed from this host by another program');
+      await waitForFinding(mover, 'was removed from this host by another program');
       await mover.release();
       expect(copies(1, address)).to.deep.equal([]);
     });
@@ -191,7 +195,7 @@ describe('virtual address management, on a real kernel', () => {
   it('works again after its interface was down @long', async () => {
     network.setLink(1, 'down');
     const mover = await start(1);
-    expect((await mover.findings()).join()).to.include('the interface eth0 is down');
+    await waitForFinding(mover, 'the interface eth0 is down');
     await mover.claim(5000);
     network.setLink(1, 'up');
     await waitFor('the warning to clear', async () => (await mover.findings()).at(-1) === 'warning: null');
@@ -232,7 +236,7 @@ describe('virtual address management, on a real kernel', () => {
     expect(await missing.claim(5000))
       .to.have.property('reason')
       .that.includes('there is no interface eth9');
-    expect((await missing.findings()).join()).to.include('there is no interface eth9');
+    await waitForFinding(missing, 'there is no interface eth9');
     network.setLink(1, 'down');
     const down = await start(1);
     expect(await down.claim(5000))
@@ -243,7 +247,7 @@ describe('virtual address management, on a real kernel', () => {
 
   it('warns of an address outside the subnets of its interface', async () => {
     const mover = await start(1, { address: '192.0.2.9' });
-    expect((await mover.findings()).join()).to.include('outside the subnets of eth0 (10.77.0.1/24');
+    await waitForFinding(mover, 'outside the subnets of eth0 (10.77.0.1/24');
   });
 
   it('resets an idle connection before it removes the address, with only CAP_NET_ADMIN and CAP_NET_RAW', async () => {

@@ -7,6 +7,7 @@ import { openNetworkLink } from '../../../../src/host/virtual-address/own/networ
 import { QuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { SOON_MS } from '../../soon.js';
 import { FLOOD_LANES, type MoverPlan, type MoverCommand } from './mover-client.js';
 
 const plan = JSON.parse(process.argv[2] ?? '') as MoverPlan;
@@ -32,9 +33,9 @@ createInterface({ input: process.stdin }).on('line', (line) => {
 async function carryOut(request: MoverCommand): Promise<unknown> {
   switch (request.do) {
     case 'claim':
-      return mover.claim(timers.nowMs() + request.forMs, 1000);
+      return mover.claim(timers.nowMs() + request.forMs, SOON_MS);
     case 'release':
-      return mover.release(1000);
+      return mover.release(SOON_MS);
     case 'report':
       return mover.report();
     case 'findings':
@@ -83,6 +84,8 @@ async function announce(address: string): Promise<boolean> {
   const link = openNetworkLink({ interfaceName: 'eth0', timers, log });
   const mac = link.readState()?.mac ?? Buffer.alloc(6);
   for (const frame of announcementsOf(address, mac)) link.sendFrame(frame);
+  // The program works in order, so its answer shows that it has sent the frames.
+  await link.kernel.list(SOON_MS);
   await link.close();
   return true;
 }

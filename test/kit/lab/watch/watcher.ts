@@ -22,10 +22,11 @@ if (plan.framesFile !== null) listen(openSync(plan.framesFile, 'a'));
 else for (const address of plan.addresses) look(address, false, 0);
 
 function look(address: string, was: boolean, lastMs: number): void {
-  const atMs = sharedNowMs();
+  const beganMs = sharedNowMs();
   const is = ownAddresses().includes(address);
-  if (is !== was) note(atMs, address, is ? 'here' : 'away', lastMs);
-  timers.after(plan.everyMs, () => look(address, is, atMs));
+  // This process may pause during a look, so the change lies between the start of the last one and the end of this.
+  if (is !== was) note(sharedNowMs(), address, is ? 'here' : 'away', lastMs);
+  timers.after(plan.everyMs, () => look(address, is, beganMs));
 }
 
 function listen(frames: number): void {
