@@ -3,7 +3,8 @@ import { HOLD, RELEASE } from '../../../packages/keepalived-conf/plan/plan.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 
-const ADVERT_MS = 100;
+/** A holder that pauses for more than three intervals loses the address. */
+const ADVERT_MS = 300;
 /** Longer than any takeover with this interval. */
 const QUIET_MS = 1500;
 

@@ -9,9 +9,10 @@ import { waitFor } from '../../kit/wait-for.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 import { SOON_MS } from '../../kit/soon.js';
 
-const ADVERT_MS = 100;
+/** A holder that pauses for more than three intervals loses the address. */
+const ADVERT_MS = 300;
 /** For a request that must fail. It is longer than a takeover. */
-const GIVE_UP_MS = 1000;
+const GIVE_UP_MS = 1500;
 const LONG_MS = 60_000;
 
 describe('virtual addresses that the real keepalived moves', function () {
@@ -76,7 +77,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   });
 
   it('are removed from a host when its lease expires', async () => {
-    expect(await claim('b', 500)).to.deep.equal({ isDone: true });
+    expect(await claim('b', 1500)).to.deep.equal({ isDone: true });
     await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
     expect(hosts.holders()).to.deep.equal([]);
   });
