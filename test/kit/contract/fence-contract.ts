@@ -20,7 +20,8 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       expect(await server.fence({ timeoutMs: TIMEOUT_MS })).to.deep.include({ isDone: true, warning: null });
       expect(await master.write('meanwhile')).to.equal(false);
       expect(await master.has('before')).to.equal(true);
-      expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(true);
+      // PostgreSQL's agent confirms a fence before it has published it.
+      await waitFor('the fence in a report', async () => answered(await server.probe(TIMEOUT_MS)).isFenced === true);
       done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
       expect(await master.write('after')).to.equal(true);
       expect(await master.has('meanwhile')).to.equal(false);

@@ -25,9 +25,10 @@ describe('processes that hang or exit', () => {
 
   it('leave a stopped master its process, which acknowledges no queued write after it was replaced', async () => {
     const pid = master.server?.pid();
-    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
-    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
-    expect((await lab.master()).number).not.to.equal(master.number);
+    lab.signalServer(master.number, 'SIGSTOP');
+    await waitForSuccessor();
+    // The client may have asked another monitor.
+    await lab.waitFor('another master', async () => ((await lab.master()) === master ? 'it is the same' : null));
     await lab.repair();
     await lab.settle();
     await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 500 });

@@ -40,9 +40,13 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     ]);
     const verified = await tsOn(master, 'check', 'replication');
     expect([verified.code, verified.stdout.match(/^PASS/gm)?.length], verified.stdout).to.deep.equal([0, 6]);
-    expect((await tsOn(master, 'show', 'server', lab.host(2).address)).stdout).to.match(
-      /Timeline: +1\n[^]*Lag seconds: +\d[^]*Slots: +quorate_/,
-    );
+    // A standby gets its slots from its agent, and a monitor sees them in a later report.
+    await waitFor('the details of a standby', async () => {
+      expect((await tsOn(master, 'show', 'server', lab.host(2).address)).stdout).to.match(
+        /Timeline: +1\n[^]*Lag seconds: +\d[^]*Slots: +quorate_/,
+      );
+      return true;
+    });
     expect(await lab.metrics(master))
       .to.match(/^quorate_server_timeline\{.*\} 1$/m)
       .and.match(/^quorate_replica_lag_seconds\{.*\} \d/m)
