@@ -117,8 +117,7 @@ describe('operating the chart', function () {
         await run(`kubectl wait pods ${release.selector} --for delete --timeout 90s`);
         await scale(3);
         const advice = `kubectl exec cache-0 -- ts status --json | grep -o -m 1 'kubectl scale [^"]* 5'`;
-        await cluster().until(advice);
-        await run(await run(advice));
+        await run(await cluster().until(advice));
       });
       await scale(3);
       await awaitMembers(3);

@@ -83,9 +83,15 @@ export class KubernetesCluster {
     }
   }
 
-  /** Repeats the lines until they succeed. */
-  async until(lines: string, timeoutMs = 120_000): Promise<void> {
-    await waitFor(lines, () => this.run(`trap 'sleep 0.5' ERR\n${lines}`).then(() => true), timeoutMs);
+  /** Repeats the lines until they succeed. @returns their output */
+  async until(lines: string, timeoutMs = 120_000): Promise<string> {
+    let output = '';
+    const succeeds = async (): Promise<boolean> => {
+      output = await this.run(`trap 'sleep 0.5' ERR\n${lines}`);
+      return true;
+    };
+    await waitFor(lines, succeeds, timeoutMs);
+    return output;
   }
 
   async apply(items: readonly object[]): Promise<void> {
