@@ -130,6 +130,13 @@ describe('the local monitor of several masters', () => {
     expect(ends(holder().pass(400).ack(0).pass(100))).to.deep.equal([250 + 900, 250 + 900]);
   });
 
+  it('does not count itself for a group in which it has voted since', () => {
+    const monitor = holder();
+    const state = monitor.group(0);
+    state.record = { ...state.record, promised: E(2), votedFor: M(7) };
+    expect(ends(monitor.pass(250).ack(0))).to.deep.equal([900, 250 + 900]);
+  });
+
   it('counts no acknowledgement of a heartbeat that it did not send', () => {
     const monitor = holder().pass(250).hearLink({ kind: 'linkAck', seq: 4711, withdrawals: 0 });
     expect(ends(monitor)).to.deep.equal([900, 900]);
