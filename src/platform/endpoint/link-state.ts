@@ -1,7 +1,7 @@
 // The state of a network interface of this host.
 
-import { readFileSync } from 'node:fs';
-import { macBytes } from './ip-bytes.js';
+import { readdirSync, readFileSync } from 'node:fs';
+import { macBytes, macText } from './ip-bytes.js';
 
 export interface LinkState {
   readonly index: number;
@@ -23,6 +23,16 @@ export function readLinkState(interfaceName: string): LinkState | null {
     return { index: Number(read('ifindex')), mac, isUp, hasCarrier: isUp && read('carrier') === '1' };
   } catch {
     return null;
+  }
+}
+
+/** Whether any interface of this host has the MAC address. False if they cannot be listed. */
+export function isLocalMac(mac: string): boolean {
+  try {
+    const states = readdirSync('/sys/class/net').map(readLinkState);
+    return states.some((state) => state !== null && macText(state.mac) === mac);
+  } catch {
+    return false;
   }
 }
 

@@ -114,6 +114,21 @@ describe('virtual address management, on a real kernel', () => {
     await second.release();
   });
 
+  it('does not take a second interface of its host for another machine', async () => {
+    const lines = ['link add back up type veth peer name front', 'link set front up', 'addr add 10.1.0.1/24 dev front'];
+    for (const line of lines) ip(1, ...line.split(' '));
+    const wanted = { address: '10.1.0.100', interfaceName: 'front' };
+    const [holder, prober] = [await start(1, wanted), await start(1, wanted)];
+    expect(await holder.claim(60_000)).to.deep.equal({ isDone: true });
+    await prober.ask({ do: 'prepare' });
+    await prober.report();
+    // Each report waits for the kernel: the probe was sent, its reply read, and then its sender looked up.
+    await holder.report();
+    const [report] = await holder.report();
+    ip(1, 'link', 'del', 'front');
+    expect(report).to.include({ isHere: true, problem: null });
+  });
+
   it('removes an address that is configured in the system, and reports it', async () => {
     ip(1, 'addr', 'add', `${ADDRESS}/32`, 'dev', 'eth0');
     const mover = await start(1);

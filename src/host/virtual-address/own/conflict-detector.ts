@@ -133,6 +133,8 @@ export class ConflictDetector {
     if (own === undefined || seen.mac === macText(own)) return;
     this.#holder = seen;
     if (!isHeld() || timers.nowMs() - this.#reported.atMs < QUIET_MS) return;
+    // Linux answers a probe for an address on every interface that is in the same network.
+    if (link.isLocalMac(seen.mac)) return;
     this.#reported = { text: '', atMs: timers.nowMs() };
     void this.#report(seen);
   }

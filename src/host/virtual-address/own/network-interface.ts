@@ -5,7 +5,7 @@ import type { Log } from '../../../platform/log.js';
 import type { Timers } from '../../../platform/timers.js';
 import { createKernel, type Kernel } from '../netlink/kernel.js';
 import { removeRequest, type AddressChange, type Binding } from '../netlink/address-message.js';
-import { readLinkState, type LinkState } from '../../../platform/endpoint/link-state.js';
+import { isLocalMac, readLinkState, type LinkState } from '../../../platform/endpoint/link-state.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
 import { WireProgram } from '../netlink/wire-program.js';
 
@@ -20,6 +20,8 @@ export interface NetworkLink {
   readonly kernel: Kernel;
   /** Null when there is no such interface. */
   readState(): LinkState | null;
+  /** Whether this or any other interface of the host has the MAC address. */
+  isLocalMac(mac: string): boolean;
   /** False when it could not be sent. */
   sendFrame(frame: Buffer): boolean;
   /** Subscribes to local address changes. Returns a function that unsubscribes. */
@@ -60,6 +62,7 @@ export function openNetworkLink({ interfaceName, timers, log }: NetworkLinkOptio
     interfaceName,
     kernel,
     readState: () => readLinkState(interfaceName),
+    isLocalMac,
     sendFrame: (frame) => wire.send('F', frame),
     watch: (listener) => {
       watchers.add(listener);

@@ -15,7 +15,7 @@ export interface MoverPlan {
 
 export type MoverCommand =
   | { readonly do: 'claim'; readonly forMs: number }
-  | { readonly do: 'release' | 'report' | 'findings' | 'close' | 'serve' | 'left' }
+  | { readonly do: 'prepare' | 'release' | 'report' | 'findings' | 'close' | 'serve' | 'left' }
   | { readonly do: 'connect' | 'announce' | 'flood'; readonly address: string };
 
 /** Parallel loops in a flood, each of which opens one connection after another. */

@@ -34,6 +34,8 @@ async function carryOut(request: MoverCommand): Promise<unknown> {
   switch (request.do) {
     case 'claim':
       return mover.claim(timers.nowMs() + request.forMs, SOON_MS);
+    case 'prepare':
+      return mover.prepare() ?? null;
     case 'release':
       return mover.release(SOON_MS);
     case 'report':

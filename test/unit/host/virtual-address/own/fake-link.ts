@@ -95,6 +95,7 @@ export function fakeLink(interfaceName: string): FakeLink {
     gateway: null,
     silence: null,
     readState: () => link.state,
+    isLocalMac: () => false,
     sendFrame: (frame) => link.frames.push(frame) > 0,
     watch: (listener) => {
       watchers.add(listener);
