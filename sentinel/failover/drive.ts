@@ -59,11 +59,12 @@ function dueEvent(state: State): LeadershipEvent | null {
 
 /**
  * Whether this monitor must stop leading. A leader at rest also stops when its own last write removed it from the
- * group.
+ * group, or left a membership change unfinished: the master's local monitor would defer to it instead of resuming that.
  */
 function isDeposed(state: State, { epoch, state: name }: Leadership & { readonly epoch: number }): boolean {
-  const isRemoved = name === 'leading' && !isMember(state, state.config.self);
-  return state.record.promised > epoch || state.muted !== null || isRemoved;
+  const { promised, groupState } = state.record;
+  if (promised > epoch || state.muted !== null) return true;
+  return name === 'leading' && (!isMember(state, state.config.self) || (groupState?.next ?? null) !== null);
 }
 
 function whileLooking(state: State, leadership: Looking): LeadershipEvent | null {
