@@ -47,8 +47,9 @@ export function isStreaming(state: State, leadership: Underway): boolean {
 export function hold(state: State, leadership: Underway): Underway {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
-  emit(state, { kind: 'hold', server: task.former, timeoutMs: holdMs(state) });
-  return proceed(state, leadership, 'holding');
+  const timeoutMs = holdMs(state);
+  emit(state, { kind: 'hold', server: task.former, timeoutMs });
+  return proceed(state, leadership, 'holding', { task: { ...task, heldUntilMs: state.now + timeoutMs } });
 }
 
 /** `position` is the master's final position. */
@@ -83,17 +84,20 @@ export function demote(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'demoting');
 }
 
-/** Promotes the successor, now that the old master accepts no writes. */
-export function onDemoted(state: State, leadership: Underway): Underway {
+/** Promotes the successor, unless the old master may have accepted writes between its hold and its demotion. */
+export function onDemoted(state: State, leadership: Underway, { position }: { position: Position | null }): Leadership {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
+  const isUnchanged = position !== null && position.offset === task.held?.offset;
+  if (state.now >= (task.heldUntilMs ?? 0) && !isUnchanged) return rollBackLate(state, leadership);
   return proceedPromoting(state, leadership, task.target);
 }
 
-/** The deadline for the successor to catch up. */
-export function catchUpByMs(state: State, { task, sinceMs }: Underway): number {
+/** The deadline for the successor to catch up. The demotion must still fit into the hold. */
+export function catchUpByMs(state: State, { state: phase, task, sinceMs }: Underway): number {
   if (task.kind !== 'switchover') return sinceMs + state.config.switchoverTimeoutMs;
-  return sinceMs + catchUpMs(state, task.former, task.target);
+  const byMs = sinceMs + catchUpMs(state, task.former, task.target);
+  return phase === 'synchronizing' ? Math.min(byMs, (task.heldUntilMs ?? 0) - state.config.actionTimeoutMs) : byMs;
 }
 
 export function rollBackLate(state: State, leadership: Underway): Leadership {

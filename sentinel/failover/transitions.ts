@@ -159,7 +159,10 @@ export const TRANSITIONS: readonly Transition[] = [
   row('synchronizing', 'caughtUp', ['demoting'], { why: 'the successor has caught up', act: demote }),
   row('synchronizing', 'timeout', ['reverting'], { why: 'the successor did not catch up in time', act: rollBackLate }),
   row('synchronizing', 'failed', ['reverting'], { why: 'the master is down', act: rollBack }),
-  row('demoting', 'done', ['promoting'], { why: 'the old master accepts no more writes', act: onDemoted }),
+  row('demoting', 'done', ['promoting', 'reverting'], {
+    why: 'the old master accepts no more writes; or it may have, after its hold expired',
+    act: onDemoted,
+  }),
   row('demoting', 'failed', ['reverting'], { why: 'the old master could not be demoted', act: rollBack }),
   row('promoting', 'done', ['committing'], { why: 'the successor reports that it is the master', act: onPromoted }),
   row('promoting', 'failed', ['promoting', 'committing', 'recording', 'reverting', 'idle'], {

@@ -110,6 +110,8 @@ export type Task =
       readonly mark: Position | null;
       /** The master's final position; null until its writes are held. */
       readonly held: Position | null;
+      /** The earliest time at which the hold expires by itself; absent until it is requested. */
+      readonly heldUntilMs?: number;
       readonly request: string | null;
     }
   /** Write the first group state, another order, or a pause; the master stays the same. */
