@@ -84,7 +84,7 @@ export function runPersistentFault(world: World, { conditions, loss, onsetMs }: 
   const master = awaitReplicas(world, conditions, timeoutMs);
   const isProven = loss === 'killServer' && isUniform(world) && isSteady(conditions);
   // Just after the onset the monitors have not yet measured the links, which can cost them an election.
-  const maxMs = isProven && onsetMs === null ? crashTimeoutMs(conditions) : timeoutMs;
+  const maxMs = isProven && onsetMs === null ? crashTimeoutMs(conditions) : timeoutMs + graceMs(world, master, loss);
   const isCounted = isProven && conditions.diskMs > NORMAL.diskMs && areDisksIdle(world);
   injectFault(world, { kind: loss, n: master.n }, 0);
   const beganMs = world.now;
@@ -100,6 +100,12 @@ export function runPersistentFault(world: World, { conditions, loss, onsetMs }: 
 }
 
 const SETTLE_MS = 2000;
+
+/** A master that is busy, as its predecessor was, gets `reboot_after` to finish. */
+function graceMs(world: World, master: ModelServer, loss: Loss): number {
+  const state = localMonitorOf(world, master)?.state;
+  return loss === 'hangServer' && state?.tenure.followsBusyMaster === true ? state.config.rebootAfterMs : 0;
+}
 
 /**
  * The timeout for replacing a server whose local monitor saw it exit, when disks or links are merely slow: four disk
