@@ -42,6 +42,8 @@ export interface RedisProcess {
    * fence.
    */
   revive(): Promise<void>;
+  /** Writes a snapshot, and throws if the server refuses. */
+  save(): Promise<void>;
   cli(...args: string[]): Promise<string>;
 }
 
@@ -91,6 +93,12 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
       await child.restart();
       isEndedHere = false;
       await awaitAnswer(server, start);
+    },
+    async save() {
+      // The child of a full sync prevents a save until it is reaped, which may be after the replica is linked.
+      await waitFor('no other save', async () => (await server.cli('INFO')).includes('rdb_bgsave_in_progress:0'));
+      const reply = await server.cli('SAVE');
+      if (reply !== 'OK') throw new Error(`${server.id} cannot save: ${reply}`);
     },
     revive: async () => {
       if (!child.isAlive() && !isEndedHere) await server.restart();

@@ -89,7 +89,7 @@ describe('ts release, for Redis', function () {
       expect(await site.ts(1, 'pause', '--for', '1h', '--reason', 'a test')).to.include({ code: 0 });
       site.monitor(2).kill('SIGKILL');
       await site.monitor(2).ended();
-      await site.server(2).cli('SAVE');
+      await site.server(2).save();
       await site.server(2).restart();
       await site.waitFor('the loss of a monitor', 1, ({ monitors }) => monitors.some(({ is_live }) => !is_live));
     });

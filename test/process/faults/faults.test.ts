@@ -123,7 +123,7 @@ describe('three hosts with real servers', function () {
     const master = bed.server(1);
     await master.cli('SET', 'kept', 'x');
     await master.cli('EVAL', SESSIONS, '0');
-    await master.cli('SAVE');
+    await master.save();
     for (const n of [2, 3]) await waitForEqual(master, bed.server(n));
     await master.kill('SIGKILL');
     const successor = bed.server(await successorOf(bed, 1, [2]));
@@ -136,7 +136,7 @@ describe('three hosts with real servers', function () {
   it('replaces a master that is back from its snapshot before any monitor notices, and lets it serve no full sync', async () => {
     const master = bed.server(1);
     await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
-    await master.cli('SAVE');
+    await master.save();
     await master.cli('SET', 'unsaved', 'x');
     for (const n of [2, 3])
       await waitFor('the write on a replica', async () => (await bed.server(n).cli('GET', 'unsaved')) === 'x');
@@ -157,7 +157,7 @@ describe('three hosts with real servers', function () {
     const awaitValue = (n: number, key: string, value: string) =>
       waitFor(`${key} on server ${n}`, async () => (await bed.server(n).cli('GET', key)) === value, 30_000);
     await waitFor('a write', async () => (await master.cli('SET', 'k', 'old')) === 'OK');
-    await master.cli('SAVE');
+    await master.save();
     await master.cli('SET', 'k', 'new');
     for (const n of [2, 3]) await awaitValue(n, 'k', 'new');
     expect((await bed.ts(1, 'pause', '--for', '5m', '--reason', 'test')).code).to.equal(0);

@@ -66,7 +66,7 @@ describe('the process of a server', () => {
   it('shows that the next process is loading its data', async () => {
     const { server, activity } = await startKnown('key-load-delay 30000000');
     await server.cli('SET', 'key', 'x');
-    await server.cli('SAVE');
+    await server.save();
     void server.restart().catch(String);
     await waitFor('the load', async () => (await activity()) === 'loading');
   });

@@ -18,7 +18,7 @@ async function withExpiredKeys(...lines: readonly string[]) {
   await master.cli('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
   await master.cli('MSET', 'kept', 'x', 'deleted', 'x');
   await master.cli('EVAL', `for i = 1, ${KEYS} do redis.call('SET', 'session:' .. i, 'x', 'PX', 1) end`, '0');
-  await master.cli('SAVE');
+  await master.save();
   await waitForEqual(master, replica);
   const toMaster = attach(master.id, { hasLeases: true });
   // The second probe is answered after the counters that the first one has asked for.
@@ -113,7 +113,7 @@ describe('the keys that a former master removes itself', () => {
     const { master, reference } = await withExpiredKeys();
     await master.restart();
     await master.cli('SET', 'unfenced', 'x');
-    await master.cli('SAVE');
+    await master.save();
     expect(await copyInto(files, attach(master.id), { reference })).to.have.nested.property('found.writes', 1);
   });
 });

@@ -23,7 +23,7 @@ describe('a Redis server that loads its data', () => {
     const host = freshHost();
     const server = await startRedis({ host, port: 6379, args: SLOW_LOADING });
     await server.cli('DEBUG', 'POPULATE', '1500', 'key', '100');
-    await server.cli('SAVE');
+    await server.save();
     const restarted = server.restart();
     const quorate = attach(server.id);
     await waitFor('it is loading', async () => (await quorate.probe(TIMEOUT_MS)).kind === 'loading');
