@@ -1,10 +1,10 @@
-// Bundles the programs into a few files. Node takes about 1 ms to load a module and a monitor has a thousand, but a
+// Bundles the live page, and the programs into a few files. Node takes about 1 ms to load a module and a monitor has a thousand, but a
 // restarted monitor must be back before its lease expires. The result needs no node_modules, and is what the packages
 // contain.
 
-import { readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { build } from 'esbuild';
 
 const COMMON = {
@@ -56,7 +56,16 @@ const nameExports = (bundler) => {
   }));
 };
 
-await build({
+await bundle({
+  entryPoints: ['src/ports/page/browser/main.tsx'],
+  outdir: 'dist/page',
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  logLevel: 'warning',
+});
+
+await bundle({
   ...COMMON,
   entryPoints: ['dist/src/cli/main.js'],
   outdir: 'dist/ts',
@@ -81,7 +90,7 @@ const services = [
   'main/quorate-container.js',
 ];
 const programs = [...services, ...largeCommands];
-const { metafile } = await build({
+const { metafile } = await bundle({
   ...COMMON,
   // The output is flat, because esbuild writes the paths of external files relative to the output directory.
   entryPoints: programs.map((module) => ({ in: `dist/src/${module}`, out: flat(module) })),
@@ -93,6 +102,18 @@ const { metafile } = await build({
 });
 for (const name of readdirSync('dist/programs')) {
   if (!(`dist/programs/${name}` in metafile.outputs)) rmSync(`dist/programs/${name}`);
+}
+
+/** Replaces only the files that have changed, and each in one step, because a monitor or a test may be loading them. */
+async function bundle(options) {
+  const result = await build({ ...options, write: false });
+  for (const { path, contents } of result.outputFiles) {
+    if (existsSync(path) && readFileSync(path).equals(contents)) continue;
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.${process.pid}`, contents);
+    renameSync(`${path}.${process.pid}`, path);
+  }
+  return result;
 }
 
 function flat(module) {
