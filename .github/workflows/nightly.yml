@@ -17,22 +17,23 @@ jobs:
       fail-fast: false
       matrix:
         suite:
+          - variants
+          - engines
+          - addresses
+          - faults
+          - node24-servers
+          - kubernetes
+          - sentinel
+          - acceptance
+          - install
+          - guides
+          - conda
+          - packages
+          - docker
+          - device
           - quick-start
           - chart
           - sweeps
-          - variants
-          - install
-          - guides
-          - packages
-          - acceptance
-          - engines
-          - conda
-          - addresses
-          - faults
-          - sentinel
-          - device
-          - docker
-          - kubernetes
           - seeds
           - operations
           - node24

@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildOnce, CACHE, digestOf } from '../kit/build-once.js';
 import { runCommand } from '../kit/run-command.js';
 
-/** The system is cached here between runs, because it takes a minute or two to build. */
-const CACHE = '/var/cache/quorate-test';
 const MIRROR = 'http://deb.debian.org/debian';
 /** The packages of a new host. An administrator reaches the other hosts by ssh. */
 const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,openssh-server,openssh-client';
@@ -44,7 +42,7 @@ rm /usr/sbin/policy-rc.d
 export function stockDebian(downloaded: readonly string[] = DOWNLOADED, installed: readonly string[] = []) {
   const finish = finishFor(downloaded) + (installed.length === 0 ? '' : installFor(installed));
   return cached(finish, async (root) => {
-    await runCommand('cp', ['-a', await cached('', bootstrap), root], BUILD_TIMEOUT_MS);
+    await runCommand('cp', ['-aT', await cached('', bootstrap), root], BUILD_TIMEOUT_MS);
     writeFileSync(join(root, 'root/finish'), finish);
     const inside = ['--fork', '--pid', '--mount', `--root=${root}`, 'sh', '-c'];
     await runCommand('unshare', [...inside, 'mount -t proc proc /proc && sh /root/finish'], BUILD_TIMEOUT_MS);
@@ -56,17 +54,6 @@ function bootstrap(root: string): Promise<unknown> {
   return runCommand('debootstrap', words, BUILD_TIMEOUT_MS);
 }
 
-async function cached(recipe: string, build: (root: string) => Promise<unknown>): Promise<string> {
-  const hash = createHash('sha256').update(`${MIRROR} ${PACKAGES} ${recipe}`).digest('hex').slice(0, 12);
-  const root = join(CACHE, `debian-12-${hash}`);
-  if (existsSync(root)) return root;
-  const unfinished = `${root}.${process.pid}`;
-  mkdirSync(CACHE, { recursive: true });
-  try {
-    await build(unfinished);
-    renameSync(unfinished, root);
-  } finally {
-    rmSync(unfinished, { recursive: true, force: true });
-  }
-  return root;
+function cached(recipe: string, build: (root: string) => Promise<unknown>): Promise<string> {
+  return buildOnce(join(CACHE, `debian-12-${digestOf(`${MIRROR} ${PACKAGES} ${recipe}`)}`), build);
 }

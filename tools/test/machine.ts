@@ -2,12 +2,13 @@
 
 import type { History } from './history.js';
 import { launch, type LaunchOptions } from './launch.js';
-import { runMocha, type WorkResult } from './mocha.js';
+import { startMocha, type WorkResult } from './mocha.js';
 import { isBelow, type Selection } from './options.js';
 import type { Machine } from './run.js';
+import { Pool, type Started } from './side-by-side.js';
 import { filesOf, type CommandLine, type Suite } from './suites.js';
 
-export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop'> {
+export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop' | 'env'> {
   readonly history: History;
   /** A run that selects some tests proves only part of a suite, so it is not recorded. */
   readonly selection: Selection;
@@ -16,9 +17,10 @@ export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop'> {
 const KEPT_CHARACTERS = 4096;
 
 export function thisMachine({ history, selection, ...launching }: MachineOptions): Machine {
+  const pool = new Pool();
   return {
     setUp: (command) => setUp(command, launching),
-    run: (suite) => run(suite, selection, launching),
+    start: (suite) => start(suite, selection, launching, pool),
     record: (outcome) => {
       if (selection.grep === null && selection.paths.length === 0) history.record(outcome);
     },
@@ -41,16 +43,21 @@ async function setUp(command: CommandLine, options: LaunchOptions): Promise<stri
   return message?.replace(/\n +/g, ' ') ?? `setup failed (${failure}). For details, run: ${command.join(' ')}`;
 }
 
-async function run(suite: Suite, { grep, paths }: Selection, options: LaunchOptions): Promise<WorkResult> {
+async function start(
+  suite: Suite,
+  { grep, paths }: Selection,
+  options: LaunchOptions,
+  pool: Pool,
+): Promise<Started<WorkResult>> {
   const { name, work } = suite;
   if (work.kind === 'command') {
     const command = work.command();
     say(`> ${name}: ${command.join(' ')}`);
-    return { failure: await launch(command, options) };
+    return { ended: launch(command, options).then((failure) => ({ failure })) };
   }
   const files = filesOf(suite).filter((file) => paths.length === 0 || isBelow(file, paths));
   say(`> ${name}: ${files.length === 1 ? files[0] : `${files.length} files`}`);
-  return await runMocha({ ...work, files, grep: grep ?? '' }, options);
+  return await startMocha({ ...work, files, grep: grep ?? '' }, options, pool);
 }
 
 function say(line: string): void {

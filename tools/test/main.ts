@@ -1,5 +1,8 @@
 // The entry point of `npm run check`, `npm test` and `npm run test:all`.
 
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { CommanderError } from '@commander-js/extra-typings';
 import { renderTextTable } from '../../src/cli/tables/text-table.js';
 import { EXIT } from '../../src/platform/errors.js';
@@ -32,10 +35,11 @@ async function run({ suites, passedBefore, selection, isStrict }: TestOptions): 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
   // The reader of the output is gone, such as a `tee` that the same Ctrl-C has ended.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => stop.abort());
-  const outcomes = await runSuites(
-    suites,
-    passedBefore,
-    thisMachine({ cwd: ROOT, stop: stop.signal, history, selection }),
+  // The test files share what they build, such as the Debian package.
+  const env = { TEST_BUILDS: mkdtempSync(join(tmpdir(), 'quorate-builds-')) };
+  const machine = thisMachine({ cwd: ROOT, stop: stop.signal, env, history, selection });
+  const outcomes = await runSuites(suites, passedBefore, machine).finally(() =>
+    rmSync(env.TEST_BUILDS, { recursive: true, force: true }),
   );
   write(`\n${renderSummary(outcomes)}`);
   return exitStatus(outcomes, { isStrict, isInterrupted: stop.signal.aborted });

@@ -18,7 +18,7 @@ import { z } from 'zod';
 import { ROOT } from '../root.js';
 import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
-import { capacityOfThisMachine, runSideBySide } from './side-by-side.js';
+import { Pool, type Started } from './side-by-side.js';
 import type { CommandLine, Mode } from './suites.js';
 
 export interface MochaRun {
@@ -52,9 +52,9 @@ export interface FailedTest {
 
 export interface FileTime {
   readonly file: string;
-  /** The tests and their hooks. It includes the loading of the file, except in a serial suite. */
+  /** The tests and their hooks. It includes the loading of the file, unless several files share a process. */
   readonly ms: number;
-  /** The processor time of all its processes. It is known only for an isolated file. */
+  /** The processor time of all its processes. It is known only for a file that has a process of its own. */
   readonly cpuMs?: number;
 }
 
@@ -76,6 +76,7 @@ const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
+const TIMED = join(ROOT, 'tools/test/timed.sh');
 /** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
 const V8_FLAGS = [
   '--min-semi-space-size=16',
@@ -84,25 +85,34 @@ const V8_FLAGS = [
 ];
 const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
+/** Stock hosts boot and install packages in bursts, after waiting for a download or for the package. */
+const WEIGHTS: Readonly<Record<Mode, number>> = { parallel: 1, isolated: 1, online: 2, serial: 2 };
+
+type Result = Required<WorkResult>;
+
 /** `options.cwd` is the root of the checkout. A run without any test, or with a skipped one, is a failure. */
-export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<Required<WorkResult>> {
+export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<Result> {
+  return await (await startMocha(run, options, new Pool())).ended;
+}
+
+/** Like `runMocha`, beside the other jobs of the pool. Resolves when the last file has started. */
+export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Pool): Promise<Started<Result>> {
   const compiled = await compile([...run.files, PLUGIN]).catch(() => null);
-  if (compiled === null) return { failure: 'the tests cannot be compiled', tally: NOTHING };
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
-  // Servers run as other users, and keep their files below it.
-  chmodSync(directory, 0o755);
-  try {
-    // Compiled tests need no tsx. With any option for Node, mocha would start another process, without the flags of `node`.
-    const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
-    writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: undefined }));
-    const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
-    const session = { ...run, compiled, directory, options: { ...options, env } };
-    const { failure, tally } = run.mode === 'isolated' ? await runIsolated(session) : await runTogether(session);
-    return { failure: failure ?? hiddenFailure(tally), tally };
-  } finally {
-    compiled.remove();
-    rmSync(directory, { recursive: true, force: true });
+  if (compiled === null) return { ended: Promise.resolve({ failure: 'the tests cannot be compiled', tally: NOTHING }) };
+  const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
+  const session = { ...run, compiled, directory: makeDirectory(), options: { ...options, env } };
+  const batches = run.mode === 'isolated' || run.mode === 'online' ? run.files.map((file) => [file]) : [run.files];
+  const results: Promise<Result>[] = [];
+  for (const [place, files] of batches.entries()) {
+    if (options.stop.aborted) break;
+    const job = () => runBatch(session, files, join(session.directory, String(place)));
+    results.push((await pool.start(job, WEIGHTS[run.mode])).ended);
   }
+  const ended = Promise.all(results).finally(() => {
+    compiled.remove();
+    rmSync(session.directory, { recursive: true, force: true });
+  });
+  return { ended: ended.then((all) => combine(all, batches)) };
 }
 
 interface Session extends MochaRun {
@@ -112,42 +122,52 @@ interface Session extends MochaRun {
   readonly options: LaunchOptions;
 }
 
-async function runTogether(session: Session): Promise<Required<WorkResult>> {
-  const { files, mode, compiled, directory, options } = session;
-  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism())] : [];
-  const tallyFile = join(directory, 'tally');
-  const env = { ...options.env, TALLY_FILE: tallyFile };
-  const failure = await launch([...commandFor(session, files), ...jobs], { ...options, env });
-  return readResult(failure, tallyFile, compiled);
+function makeDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-'));
+  // Servers run as other users, and keep their files below it.
+  chmodSync(directory, 0o755);
+  mkdirSync(join(directory, 't'));
+  // Compiled tests need no tsx. With any option for Node, mocha would start another process, without the flags of `node`.
+  const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
+  writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: undefined }));
+  return directory;
 }
 
-async function runIsolated(session: Session): Promise<Required<WorkResult>> {
-  mkdirSync(join(session.directory, 't'));
-  const jobs = session.files.map((file, place) => () => runAlone(session, file, join(session.directory, `${place}`)));
-  const results = await runSideBySide(jobs, capacityOfThisMachine());
-  const failed = session.files.filter((_, place) => results[place]?.failure !== null);
+/**
+ * Runs mocha once. A run that shares the machine prints its output in one piece when it has ended. The names of the
+ * run's own files begin with `prefix`.
+ */
+async function runBatch(session: Session, files: readonly string[], prefix: string): Promise<Result> {
+  const { mode, compiled, directory, options } = session;
+  const [tallyFile, timesFile, outputFile] = [`${prefix}.tally`, `${prefix}.times`, `${prefix}.output`];
+  const env = { ...options.env, TALLY_FILE: tallyFile };
+  const mocha = commandFor(session, files);
+  if (mode === 'parallel') {
+    const exit = await launch([...mocha, '--parallel', '--jobs', String(availableParallelism())], { ...options, env });
+    return readResult(exit, tallyFile, compiled);
+  }
+  const timed: CommandLine = [TIMED, timesFile, ...mocha];
+  const output = openSync(outputFile, 'a');
+  const exit = await (mode === 'isolated'
+    ? launch([ISOLATE, ...timed], { ...options, env: { ...env, TMPDIR: join(directory, 't') }, output })
+    : launch(timed, { ...options, env, output }));
+  closeSync(output);
+  const text = readIfPresent(outputFile).trim();
+  if (text !== '') print(`--- ${files.join(', ')}\n  ${text}\n\n`, options.output);
+  const { failure, tally } = readResult(exit, tallyFile, compiled);
+  const cpu = files.length === 1 ? { cpuMs: cpuMsIn(readIfPresent(timesFile)) } : {};
+  return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, ...cpu })) } };
+}
+
+function combine(results: readonly Result[], batches: readonly (readonly string[])[]): Result {
   const sum = (kind: 'passed' | 'skipped') => results.reduce((total, { tally }) => total + tally[kind], 0);
   const failures = results.flatMap(({ tally }) => tally.failures);
   const files = results.flatMap(({ tally }) => tally.files);
-  return {
-    failure: failed.length === 0 ? null : `failures in ${failed.join(', ')}`,
-    tally: { passed: sum('passed'), failures, skipped: sum('skipped'), files },
-  };
-}
-
-/** Prints the output in one piece when the file has ended. The names of the run's own files begin with `prefix`. */
-async function runAlone(session: Session, file: string, prefix: string): Promise<Required<WorkResult>> {
-  const { compiled, directory, options } = session;
-  const [tallyFile, timesFile, outputFile] = [`${prefix}.tally`, `${prefix}.times`, `${prefix}.output`];
-  const env = { ...options.env, TALLY_FILE: tallyFile, TIMES_FILE: timesFile, TMPDIR: join(directory, 't') };
-  const output = openSync(outputFile, 'a');
-  const exit = await launch([ISOLATE, ...commandFor(session, [file])], { ...options, env, output });
-  closeSync(output);
-  const { failure, tally } = readResult(exit, tallyFile, compiled);
-  const text = readIfPresent(outputFile).trim();
-  if (text !== '') print(`--- ${file}\n  ${text}\n\n`, options.output);
-  const cpuMs = cpuMsIn(readIfPresent(timesFile));
-  return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, cpuMs })) } };
+  const tally = { passed: sum('passed'), failures, skipped: sum('skipped'), files };
+  const failed = batches.filter((_, place) => results[place]?.failure !== null).flat();
+  if (failed.length === 0) return { failure: hiddenFailure(tally), tally };
+  const cause = batches.length === 1 ? results[0]?.failure : null;
+  return { failure: cause ?? `failures in ${failed.join(', ')}`, tally };
 }
 
 function commandFor(session: Session, files: readonly string[]): CommandLine {
@@ -158,7 +178,7 @@ function commandFor(session: Session, files: readonly string[]): CommandLine {
 }
 
 /** `exit` is the result of `launch`. A test that ends the process with status 0 must not hide the tests after it. */
-function readResult(exit: string | null, tallyFile: string, { sourceOf }: Compiled): Required<WorkResult> {
+function readResult(exit: string | null, tallyFile: string, { sourceOf }: Compiled): Result {
   const counts = { passed: 0, skipped: 0, begun: 0, ended: 0 };
   const failures: FailedTest[] = [];
   const times = new Map<string, number>();

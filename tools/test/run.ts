@@ -1,7 +1,8 @@
-// Runs suites one after the other, and decides which of them are left out.
+// Starts suites in their order, and decides which of them are left out.
 
 import type { Tally, WorkResult } from './mocha.js';
-import { chooseSuites, type CommandLine, type Suite } from './suites.js';
+import type { Started } from './side-by-side.js';
+import { chooseSuites, sharesMachine, type CommandLine, type Suite } from './suites.js';
 
 export type Outcome = { readonly name: string } & (
   | { readonly kind: 'passed'; readonly ms: number; readonly tally?: Tally }
@@ -13,7 +14,8 @@ export type Outcome = { readonly name: string } & (
 export interface Machine {
   /** @returns null on success, and otherwise the reason with its remedy */
   readonly setUp: (command: CommandLine) => Promise<string | null>;
-  readonly run: (suite: Suite) => Promise<WorkResult>;
+  /** Resolves when the suite has started its last process. */
+  readonly start: (suite: Suite) => Promise<Started<WorkResult>>;
   /** Called as soon as a suite has passed or failed. */
   readonly record: (outcome: Outcome) => void;
   readonly say: (line: string) => void;
@@ -25,7 +27,8 @@ const INTERRUPTED = 'the run was interrupted';
 
 /**
  * Prepares the machine for all suites before the first one starts, so that nobody waits an hour to learn of a missing
- * right. A suite in `passedBefore` runs again only if one that does run comes `after` it.
+ * right. A suite in `passedBefore` runs again only if one that does run comes `after` it. Suites that share
+ * the machine overlap; any other suite runs alone.
  *
  * @returns an outcome for each suite, in the same order
  */
@@ -37,15 +40,20 @@ export async function runSuites(
   const open = suites.map(({ name }) => name).filter((name) => !passedBefore.has(name));
   const due = chooseSuites(suites, open);
   const obstacles = await prepare(due, machine);
-  const outcomes: Outcome[] = [];
-  for (const suite of suites) {
+  const outcomes = new Map<string, Promise<Outcome>>();
+  const begin = async (suite: Suite): Promise<Started<Outcome>> => {
     const { name } = suite;
-    const reason = obstacles.get(name) ?? (machine.stop.aborted ? INTERRUPTED : unmetOrder(suite, outcomes));
-    if (!due.includes(suite)) outcomes.push({ name, kind: 'passed before' });
-    else if (reason !== null) outcomes.push({ name, kind: 'not run', reason });
-    else outcomes.push(await runSuite(suite, machine));
+    if (!due.includes(suite)) return { ended: Promise.resolve({ name, kind: 'passed before' }) };
+    if (!sharesMachine(suite)) await Promise.all(outcomes.values());
+    const reason = obstacles.get(name) ?? (machine.stop.aborted ? INTERRUPTED : await unmetOrder(suite, outcomes));
+    return reason === null ? startSuite(suite, machine) : { ended: Promise.resolve({ name, kind: 'not run', reason }) };
+  };
+  for (const suite of suites) {
+    const { ended } = await begin(suite);
+    outcomes.set(suite.name, ended);
+    if (!sharesMachine(suite)) await ended;
   }
-  return outcomes;
+  return await Promise.all(outcomes.values());
 }
 
 /** 130 after an interruption, 1 after a failure, and otherwise 0. If `isStrict`, a suite that was not run fails. */
@@ -74,18 +82,21 @@ async function prepare(suites: readonly Suite[], machine: Machine): Promise<Read
   return obstacles;
 }
 
-function unmetOrder({ after }: Suite, outcomes: readonly Outcome[]): string | null {
-  const isMet = after === undefined || outcomes.some(({ name, kind }) => name === after && kind === 'passed');
+async function unmetOrder({ after }: Suite, outcomes: ReadonlyMap<string, Promise<Outcome>>): Promise<string | null> {
+  const isMet = after === undefined || (await outcomes.get(after))?.kind === 'passed';
   return isMet ? null : `the suite ${after} did not pass`;
 }
 
-async function runSuite(suite: Suite, machine: Machine): Promise<Outcome> {
+async function startSuite(suite: Suite, machine: Machine): Promise<Started<Outcome>> {
   const startMs = machine.nowMs();
-  const { failure, ...counted } = await machine.run(suite);
-  const measured = { name: suite.name, ms: machine.nowMs() - startMs, ...counted };
-  if (machine.stop.aborted) return { ...measured, kind: 'interrupted', reason: INTERRUPTED };
-  const outcome: Outcome =
-    failure === null ? { ...measured, kind: 'passed' } : { ...measured, kind: 'failed', reason: failure };
-  machine.record(outcome);
-  return outcome;
+  const conclude = ({ failure, ...counted }: WorkResult): Outcome => {
+    const measured = { name: suite.name, ms: machine.nowMs() - startMs, ...counted };
+    if (machine.stop.aborted) return { ...measured, kind: 'interrupted', reason: INTERRUPTED };
+    const outcome: Outcome =
+      failure === null ? { ...measured, kind: 'passed' } : { ...measured, kind: 'failed', reason: failure };
+    machine.record(outcome);
+    return outcome;
+  };
+  const { ended } = await machine.start(suite);
+  return { ended: ended.then(conclude) };
 }

@@ -7,34 +7,47 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export interface Capacity {
   /** This many jobs run however busy the machine is. */
   readonly least: number;
+  /** The greatest total weight of the jobs that run. */
   readonly most: number;
   /** Observes the machine for a moment. @returns whether it has room for another job */
   readonly hasRoom: () => Promise<boolean>;
 }
 
+/** Work that has begun. A promise of this type resolves at the start, whereas a bare promise would wait for the end. */
+export interface Started<T> {
+  readonly ended: Promise<T>;
+}
+
 const OBSERVATION_MS = 500;
 /** Of one processor. A job needs most at its start. */
 const WANTED_IDLE_SHARE = 0.6;
-const JOBS_PER_PROCESSOR = 4;
+const WEIGHT_PER_PROCESSOR = 4;
 
-/** Starts the jobs in their order. @returns their results in the same order; a job must not reject */
-export async function runSideBySide<T>(
-  jobs: readonly (() => Promise<T>)[],
-  { least, most, hasRoom }: Capacity,
-): Promise<readonly T[]> {
-  const results: Promise<T>[] = [];
-  let running = 0;
-  const mayStart = async (): Promise<boolean> => running < least || ((await hasRoom()) && running < most);
-  for (const job of jobs) {
-    while (!(await mayStart()));
-    running++;
-    results.push(job().finally(() => running--));
+export class Pool {
+  readonly #capacity: Capacity;
+  #jobs = 0;
+  #weight = 0;
+
+  constructor(capacity = capacityOfThisMachine()) {
+    this.#capacity = capacity;
   }
-  return await Promise.all(results);
+
+  /** Waits for room, and starts the job. `weight` is above 1 for a job whose load may rise long after its start. */
+  async start<T>(job: () => Promise<T>, weight = 1): Promise<Started<T>> {
+    const { least, most, hasRoom } = this.#capacity;
+    while (this.#jobs >= least && !((await hasRoom()) && this.#weight + weight <= most));
+    this.#jobs++;
+    this.#weight += weight;
+    const ended = job().finally(() => {
+      this.#jobs--;
+      this.#weight -= weight;
+    });
+    return { ended };
+  }
 }
 
-export function capacityOfThisMachine(): Capacity {
-  return { least: 2, most: JOBS_PER_PROCESSOR * availableParallelism(), hasRoom };
+function capacityOfThisMachine(): Capacity {
+  return { least: 2, most: WEIGHT_PER_PROCESSOR * availableParallelism(), hasRoom };
 }
 
 async function hasRoom(): Promise<boolean> {

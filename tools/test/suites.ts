@@ -1,6 +1,8 @@
 // The table of test suites, from which `npm run check`, `npm test` and `npm run test:all` take what they run.
 
 import { randomInt } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { cgroupObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { ROOT } from '../root.js';
@@ -37,17 +39,19 @@ interface MochaWork {
 }
 
 /**
- * How the files of a suite share the machine.
+ * How the files of a suite run. All modes but the first share the machine with other suites.
  * - `parallel`: in one process for each processor.
  * - `isolated`: side by side, each in namespaces of its own (`isolate.sh`), without a way to other machines.
- * - `serial`: one after the other, for those that install software or need the machine for themselves.
+ * - `online`: side by side, and able to download software. Each creates the namespaces for its own hosts.
+ * - `serial`: like `online`, but one after the other, for files that are too heavy to run together.
  */
-export type Mode = 'parallel' | 'isolated' | 'serial';
+export type Mode = 'parallel' | 'isolated' | 'online' | 'serial';
 
 export const STAGES = ['check', 'test', 'all'] as const;
 export type Stage = (typeof STAGES)[number];
 
-const NODE_24 = ['npx', '--yes', '-p', 'node@24', 'node'] as const;
+const INSTALL_NODE_24 = ['npx', '--yes', '-p', 'node@24', 'node', '--version'] as const;
+const NODE_24 = ['npx', '--offline', '--yes', '-p', 'node@24', 'node'] as const;
 const FRESH_SEEDS = { cores: 2000, whole: 50 };
 
 const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
@@ -67,7 +71,7 @@ const CONDA_FILES = [
   'test/install/{postgres-data,acceptance/active-active}.long.ts',
 ];
 
-/** In the order in which they run. */
+/** In the order in which they start. Those that share the machine are adjacent, with the short ones last. */
 export const SUITES: readonly Suite[] = [
   { name: 'build', summary: 'compiles the product', stage: 'check', work: script('build') },
   { name: 'format', summary: 'checks the format of the source', stage: 'check', work: script('format:check') },
@@ -101,29 +105,8 @@ export const SUITES: readonly Suite[] = [
     work: short('isolated', ...SERVER_FILES),
   },
   {
-    name: 'quick-start',
-    summary: 'the package and the quick start on stock hosts, for Redis and PostgreSQL',
-    stage: 'all',
-    ...WITH_SERVERS,
-    work: short('serial', 'test/install/*.test.ts'),
-  },
-  {
-    name: 'chart',
-    summary: 'the templates of the Helm chart',
-    stage: 'all',
-    ...WITH_CONDA,
-    work: long('serial', 'test/install/kubernetes/*.test.ts'),
-  },
-  {
-    name: 'sweeps',
-    summary: 'the suites unit and simulation in full',
-    stage: 'all',
-    after: 'build',
-    work: long('parallel', 'test/{simulation,unit}/**/*.test.ts'),
-  },
-  {
     name: 'variants',
-    summary: 'the suite servers in full, with more clients, engines and host names',
+    summary: 'the long tests of the suite servers, and more clients, engines and host names',
     stage: 'all',
     ...WITH_SERVERS,
     work: long(
@@ -134,47 +117,11 @@ export const SUITES: readonly Suite[] = [
     ),
   },
   {
-    name: 'install',
-    summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
-    stage: 'all',
-    ...WITH_SERVERS,
-    work: long('serial', 'test/install/{install.long,life-cycle.test,migrate-from-sentinel.long}.ts'),
-  },
-  {
-    name: 'guides',
-    summary: 'PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
-    stage: 'all',
-    ...WITH_SERVERS,
-    work: long('serial', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
-  },
-  {
-    name: 'packages',
-    summary: 'the RPM, the image and lintian',
-    stage: 'all',
-    ...WITH_SERVERS,
-    setup: [...FOR_SERVERS, setUp('lintian')],
-    work: long('serial', 'test/install/package-formats.long.ts'),
-  },
-  {
-    name: 'acceptance',
-    summary: 'the reference deployments',
-    stage: 'all',
-    ...WITH_SERVERS,
-    work: long('serial', 'test/install/acceptance/*.long.ts', ...not(CONDA_FILES)),
-  },
-  {
     name: 'engines',
     summary: "PostgreSQL's edge cases, Galera, RabbitMQ and application groups",
     stage: 'all',
     ...WITH_SERVERS,
     work: long('isolated', 'test/lab/{postgres,clusters}/*.long.ts', ...not(CONDA_FILES)),
-  },
-  {
-    name: 'conda',
-    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
-    stage: 'all',
-    ...WITH_CONDA,
-    work: long('serial', ...CONDA_FILES),
   },
   {
     name: 'addresses',
@@ -191,27 +138,12 @@ export const SUITES: readonly Suite[] = [
     work: long('isolated', 'test/lab/faults/*.long.ts'),
   },
   {
-    name: 'sentinel',
-    summary: 'the writes that Quorate and Redis Sentinel keep',
+    name: 'node24-servers',
+    summary: "the ports and Redis's engine on Node 24",
     stage: 'all',
     ...WITH_SERVERS,
-    work: long('serial', 'test/install/sentinel/*.long.ts'),
-  },
-  {
-    name: 'device',
-    summary: 'a watchdog device in QEMU',
-    stage: 'all',
-    after: 'build',
-    setup: [setUp('test'), setUp('device')],
-    work: long('serial', 'test/install/device/*.long.ts'),
-  },
-  {
-    name: 'docker',
-    summary: 'three hosts in containers',
-    stage: 'all',
-    ...WITH_SERVERS,
-    setup: [...FOR_SERVERS, setUp('docker')],
-    work: long('serial', 'test/install/docker/*.long.ts'),
+    setup: [...FOR_SERVERS, INSTALL_NODE_24],
+    work: { ...short('isolated', 'test/process/{access,engines/redis}/**/*.test.ts'), node: NODE_24 },
   },
   {
     name: 'kubernetes',
@@ -221,6 +153,86 @@ export const SUITES: readonly Suite[] = [
     needs: [namespaceObstacle, cgroupObstacle, micromambaObstacle],
     setup: [setUp('kubernetes')],
     work: long('serial', 'test/install/kubernetes/*.long.ts'),
+  },
+  {
+    name: 'sentinel',
+    summary: 'the writes that Quorate and Redis Sentinel keep',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('online', 'test/install/sentinel/*.long.ts'),
+  },
+  {
+    name: 'acceptance',
+    summary: 'the reference deployments',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('online', 'test/install/acceptance/*.long.ts', ...not(CONDA_FILES)),
+  },
+  {
+    name: 'install',
+    summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('online', 'test/install/{install.long,life-cycle.test,migrate-from-sentinel.long}.ts'),
+  },
+  {
+    name: 'guides',
+    summary: 'PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('online', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
+  },
+  {
+    name: 'conda',
+    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: long('online', ...CONDA_FILES),
+  },
+  {
+    name: 'packages',
+    summary: 'the RPM, the image and lintian',
+    stage: 'all',
+    ...WITH_SERVERS,
+    setup: [...FOR_SERVERS, setUp('lintian')],
+    work: long('online', 'test/install/package-formats.long.ts'),
+  },
+  {
+    name: 'docker',
+    summary: 'three hosts in containers',
+    stage: 'all',
+    ...WITH_SERVERS,
+    setup: [...FOR_SERVERS, setUp('docker')],
+    work: long('online', 'test/install/docker/*.long.ts'),
+  },
+  {
+    name: 'device',
+    summary: 'a watchdog device in QEMU',
+    stage: 'all',
+    after: 'build',
+    setup: [setUp('test'), setUp('device')],
+    work: long('online', 'test/install/device/*.long.ts'),
+  },
+  {
+    name: 'quick-start',
+    summary: 'the package and the quick start on stock hosts, for Redis and PostgreSQL',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: short('online', 'test/install/*.test.ts'),
+  },
+  {
+    name: 'chart',
+    summary: 'the templates of the Helm chart',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: short('online', 'test/install/kubernetes/*.test.ts'),
+  },
+  {
+    name: 'sweeps',
+    summary: 'the long tests and full sweeps of the suites unit and simulation',
+    stage: 'all',
+    after: 'build',
+    work: long('parallel', 'test/{simulation,unit}/**/*.test.ts'),
   },
   {
     name: 'seeds',
@@ -238,11 +250,11 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'node24',
-    summary: 'the unit tests and some process tests on Node 24',
+    summary: 'the unit tests on Node 24',
     stage: 'all',
-    ...WITH_SERVERS,
-    setup: [...FOR_SERVERS, [...NODE_24, '--version']],
-    work: { ...short('serial', 'test/{unit,process/{access,engines/redis}}/**/*.test.ts'), node: NODE_24 },
+    after: 'build',
+    setup: [INSTALL_NODE_24],
+    work: { ...short('parallel', 'test/unit/**/*.test.ts'), node: NODE_24 },
   },
 ];
 
@@ -253,12 +265,36 @@ export function chooseSuites(table: readonly Suite[], names: readonly string[]):
   return table.filter(({ name }) => chosen.has(name));
 }
 
-/** The test files of a suite, relative to the root of the checkout, in the order of its patterns. */
+/** Whether other such suites may run beside this one. The rest keep every processor busy. */
+export function sharesMachine({ work }: Suite): boolean {
+  return work.kind === 'mocha' && work.mode !== 'parallel';
+}
+
+/**
+ * The test files of a suite, relative to the root of the checkout, in the order of its patterns. A long suite leaves out
+ * the files that a short one runs in full.
+ */
 export function filesOf({ work }: Suite): readonly string[] {
-  const patterns = work.kind === 'mocha' ? work.files : [];
-  const excluded = patterns.filter((pattern) => pattern.startsWith('!'));
+  if (work.kind !== 'mocha') return [];
+  const excluded = work.files.filter((pattern) => pattern.startsWith('!'));
   const matches = (pattern: string) => globSync([pattern, ...excluded], { cwd: ROOT }).toSorted();
-  return [...new Set(patterns.filter((pattern) => !excluded.includes(pattern)).flatMap(matches))];
+  const files = [...new Set(work.files.filter((pattern) => !excluded.includes(pattern)).flatMap(matches))];
+  const partial = new Map<string, boolean>();
+  return files.filter((file) => work.isShort || file.endsWith('.long.ts') || hasLongPart(file, partial));
+}
+
+/** Whether the file, or a module of the tests that it imports, has a long test or a sweep. `known` caches the answers. */
+function hasLongPart(file: string, known: Map<string, boolean>): boolean {
+  if (!known.has(file)) {
+    known.set(file, false);
+    const text = readFileSync(join(ROOT, file), 'utf8');
+    const imports = [...text.matchAll(/^(?:import|\}).* from '(\..*)\.js';$/gm)].map(([, path]) =>
+      join(dirname(file), `${path}.ts`),
+    );
+    const isLong = (module: string) => module.startsWith('test/') && hasLongPart(module, known);
+    known.set(file, /@long|bySuite\(/.test(text) || imports.some(isLong));
+  }
+  return known.get(file) === true;
 }
 
 /** The names of the suites of this stage and of the earlier ones. */

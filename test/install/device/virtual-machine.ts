@@ -1,14 +1,13 @@
 // A small virtual machine with Debian's kernel and an emulated watchdog card. It has no network and no disk.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { buildOnce, CACHE } from '../../kit/build-once.js';
 import { runCommand } from '../../kit/run-command.js';
 
-/** The kernel is cached here between runs. */
-const KERNEL = '/var/cache/quorate-test/kernel';
+const KERNEL = join(CACHE, 'kernel');
 const PROGRAM = fileURLToPath(new URL('../../../bin/quorate-watchdog', import.meta.url));
 const TIMEOUT_MS = 300_000;
 
@@ -38,7 +37,7 @@ echo survived; poweroff -f
 
 /** Boots the machine, runs the shell script in it, and returns the lines of its console. A reset ends the machine. */
 export async function runInMachine(dir: string, script: string, driver = ''): Promise<readonly string[]> {
-  await fetchKernel();
+  await buildOnce(KERNEL, () => runCommand('sh', ['-c', FETCH_KERNEL, KERNEL], TIMEOUT_MS));
   await runCommand('sh', ['-c', PACK, dir, PROGRAM, initOf(driver, script)], TIMEOUT_MS);
   const hardware = ['-nodefaults', '-nographic', '-no-reboot', '-serial', 'stdio', '-m', '256', '-device', 'i6300esb'];
   const system = ['-kernel', join(KERNEL, 'vmlinuz'), '-initrd', join(dir, 'initrd')];
@@ -54,16 +53,4 @@ export async function runInMachine(dir: string, script: string, driver = ''): Pr
   createInterface({ input: machine.stdout }).on('line', (line) => lines.push(line.trim()));
   await once(machine, 'close');
   return lines;
-}
-
-async function fetchKernel(): Promise<void> {
-  if (existsSync(KERNEL)) return;
-  const unfinished = `${KERNEL}.${process.pid}`;
-  mkdirSync(unfinished, { recursive: true });
-  try {
-    await runCommand('sh', ['-c', FETCH_KERNEL, unfinished], TIMEOUT_MS);
-    renameSync(unfinished, KERNEL);
-  } finally {
-    rmSync(unfinished, { recursive: true, force: true });
-  }
 }

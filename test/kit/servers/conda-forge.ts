@@ -1,12 +1,10 @@
 // Programs from conda-forge that Debian lacks. The runner does not start their suites without `micromamba`.
 
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildOnce, CACHE } from '../build-once.js';
 import { runCommand } from '../run-command.js';
 
-const CACHE = '/var/cache/quorate-test';
 const POSTGRES = 'postgresql=18';
-const MARKER = 'installed';
 const INSTALL_TIMEOUT_MS = 300_000;
 
 export const MONGOD_BIN = process.env['MONGOD_BIN'] || undefined;
@@ -28,13 +26,10 @@ export async function requireHelm(hook: Mocha.Context): Promise<string> {
 }
 
 /** Installs them once on this machine. @returns their prefix */
-export async function installPackages(...names: readonly string[]): Promise<string> {
-  const prefix = prefixOf(names[0] ?? '');
-  if (existsSync(join(prefix, MARKER))) return prefix;
-  rmSync(prefix, { recursive: true, force: true });
-  await runCommand('micromamba', ['create', '-qy', '-p', prefix, '-c', 'conda-forge', ...names], INSTALL_TIMEOUT_MS);
-  writeFileSync(join(prefix, MARKER), '');
-  return prefix;
+export function installPackages(...names: readonly string[]): Promise<string> {
+  return buildOnce(prefixOf(names[0] ?? ''), (prefix) =>
+    runCommand('micromamba', ['create', '-qy', '-p', prefix, '-c', 'conda-forge', ...names], INSTALL_TIMEOUT_MS),
+  );
 }
 
 function install(hook: Mocha.Context, name: string): Promise<string> {

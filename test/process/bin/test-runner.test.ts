@@ -32,7 +32,7 @@ describe('mocha under the test runner', () => {
 
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  for (const mode of ['serial', 'parallel', 'isolated'] as const) {
+  for (const mode of ['serial', 'parallel', 'isolated', 'online'] as const) {
     it(`counts the tests and measures each file with its hooks, in the mode ${mode}`, async () => {
       const files = {
         a: `describe('first', () => { before(spend); it('passes', spend); it('is skipped'); });
@@ -41,7 +41,8 @@ describe('mocha under the test runner', () => {
             describe('fourth', () => { before(() => { spend(); throw new Error('no'); }); it('is not reached', spend); });`,
       };
       const { failure, tally } = await run(files, mode);
-      expect(failure).to.equal(mode === 'isolated' ? `failures in ${join(directory, 'b.ts')}` : 'exit status 2');
+      const isEachAlone = mode === 'isolated' || mode === 'online';
+      expect(failure).to.equal(isEachAlone ? `failures in ${join(directory, 'b.ts')}` : 'exit status 2');
       expect(tally).to.include({ passed: 2, skipped: 1 });
       expect(tally.failures.map(({ title, error }) => `${title}: ${error.split('\n')[0]}`)).to.deep.equal([
         'third fails: Error: no',

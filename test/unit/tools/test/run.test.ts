@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { exitStatus, runSuites, type Outcome } from '../../../../tools/test/run.js';
 import type { Suite } from '../../../../tools/test/suites.js';
@@ -8,7 +9,11 @@ interface Plan {
   readonly interruptedIn?: string;
   readonly passedBefore?: readonly string[];
   readonly obstacle?: string;
+  /** The suites that share the machine. */
+  readonly sharing?: readonly string[];
 }
+
+const ISOLATED = { kind: 'mocha', files: [], mode: 'isolated', isShort: true } as const;
 
 describe('a run of test suites', () => {
   it('prepares the machine first and once, and then runs each suite in order', async () => {
@@ -16,6 +21,10 @@ describe('a run of test suites', () => {
     expect(steps).to.deep.equal(['servers', 'build', 'format', 'process', 'lab']);
     expect(recorded).to.deep.equal(['build', 'format', 'process', 'lab']);
     expect(outcomes[0]).to.deep.equal({ name: 'build', kind: 'passed', ms: 1000 });
+  });
+
+  it('lets only the suites that share the machine overlap', async () => {
+    expect((await run({ sharing: ['format', 'process'] })).overlaps).to.deep.equal(['format process']);
   });
 
   it('continues after a failure', async () => {
@@ -88,10 +97,12 @@ describe('a run of test suites', () => {
   }
 });
 
-async function run({ failing = [], interruptedIn, passedBefore = [], obstacle }: Plan) {
+async function run({ failing = [], interruptedIn, passedBefore = [], obstacle, sharing = [] }: Plan) {
   const stop = new AbortController();
   const steps: string[] = [];
   const recorded: string[] = [];
+  const overlaps: string[] = [];
+  const running = new Set<string>();
   const step = async (name: string): Promise<string | null> => {
     steps.push(name);
     if (name === interruptedIn) stop.abort();
@@ -102,16 +113,28 @@ async function run({ failing = [], interruptedIn, passedBefore = [], obstacle }:
     suite('format'),
     suite('process', { after: 'build', setup: [['servers']] }),
     suite('lab', { after: 'build', setup: [['servers']], needs: [() => obstacle ?? null] }),
-  ];
+  ].map((each) => (sharing.includes(each.name) ? { ...each, work: ISOLATED } : each));
   const outcomes: readonly Outcome[] = await runSuites(suites, new Set(passedBefore), {
     setUp: ([program]) => step(program),
-    run: async ({ name }) => ({ failure: await step(name) }),
+    start: async ({ name }) => {
+      const failure = await step(name);
+      overlaps.push(...[...running].map((other) => `${other} ${name}`));
+      running.add(name);
+      return { ended: setImmediate({ failure }).finally(() => running.delete(name)) };
+    },
     record: ({ name }) => recorded.push(name),
     say: (line) => steps.push(line),
     nowMs: () => steps.length * 1000,
     stop: stop.signal,
   });
-  return { outcomes, kinds: outcomes.map(({ kind }) => kind), steps, recorded, isInterrupted: stop.signal.aborted };
+  return {
+    outcomes,
+    kinds: outcomes.map(({ kind }) => kind),
+    steps,
+    recorded,
+    overlaps,
+    isInterrupted: stop.signal.aborted,
+  };
 }
 
 function suite(name: string, more: Partial<Suite> = {}): Suite {
