@@ -163,7 +163,9 @@ function onAck(liveness: Liveness, link: Link, seq: number): void {
 
 function onLinkChanged({ now }: Liveness, link: Link, isUp: boolean): void {
   endStandings(link);
-  Object.assign(link, { isUp, received: null, activeAtMs: now, silence: null });
+  // A heartbeat of the previous connection may have waited for any time.
+  const silence = { endMs: now, ms: Number.POSITIVE_INFINITY };
+  Object.assign(link, { isUp, received: null, activeAtMs: now, silence });
 }
 
 /** How long the send time of a heartbeat is retained, awaiting its acknowledgement. */

@@ -67,7 +67,7 @@ export interface Link {
   trips: Recent;
   /** When the peer last sent anything, or the link came up. */
   activeAtMs: number;
-  /** The last long time without a message from it, and when that ended; null if there was none. */
+  /** The last long time without a message from it, and when that ended. Infinite after a reconnection; null at first. */
   silence: { readonly endMs: number; readonly ms: number } | null;
   load: Load;
   /** The count of withdrawals sent to the peer. */

@@ -99,9 +99,9 @@ describe('a simulated world', () => {
     [28_306_597, { isMixed: true }, 'a successor loses its monitor and hangs before it is unfenced'],
     [28_104_838, { isMixed: true }, 'the third loss of a master ends the wait for `confirm_delay`'],
     [28_117_800, { isMixed: true }, 'the best replica was too slow to be unfenced earlier'],
-    [504_136_359, { isMixed: true }, 'a rollback ends while a membership change is unfinished'],
     [504_136_515, { isMixed: true }, 'the hold of a switchover expires while its leader has a backlog'],
     [504_136_650, { isMixed: true }, 'a master hangs soon after its predecessor did'],
+    [614_000_144, { isMixed: true }, 'a paused host reconnects, and acknowledges old heartbeats'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the lineage that the master has left'],
     [
       908_002_142,
@@ -111,6 +111,10 @@ describe('a simulated world', () => {
   ] as const) {
     it(`violates no rule when ${what} @long`, () => expectNoViolation(seed, worlds));
   }
+
+  it('violates no rule when a rollback ends while a membership change is unfinished', () => {
+    expectNoViolation(504_136_359, { isMixed: true });
+  });
 
   it('is deterministic', () => {
     for (const seed of [3, 14]) {

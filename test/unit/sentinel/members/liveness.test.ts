@@ -195,13 +195,18 @@ describe('the local monitor of several masters', () => {
     expect(monitor.sent.map((message) => message.kind === 'heartbeat' && message.lease)).to.deep.equal([ASKS.lease]);
   });
 
-  it('does not mistake a suspended peer for a slow network', () => {
-    const monitor = holder().pass(15_000);
-    for (const seq of [...monitor.liveness.sent.keys()].slice(0, 6))
-      monitor.hearLink({ kind: 'linkAck', seq, withdrawals: 0 });
-    expect(monitor.liveness.links.get(M(6))?.trips).to.deep.equal([]);
-    expect(monitor.pass(260).ack(0).liveness.links.get(M(6))?.trips).to.deep.equal([10]);
-  });
+  for (const [when, resume] of [
+    ['', (monitor: Monitor) => monitor],
+    [' when it has reconnected', (monitor: Monitor) => monitor.link()],
+  ] as const) {
+    it(`does not mistake a suspended peer for a slow network${when}`, () => {
+      const monitor = resume(holder().pass(15_000));
+      for (const seq of [...monitor.liveness.sent.keys()].slice(0, 6))
+        monitor.hearLink({ kind: 'linkAck', seq, withdrawals: 0 });
+      expect(monitor.liveness.links.get(M(6))?.trips).to.deep.equal([]);
+      expect(monitor.pass(260).ack(0).liveness.links.get(M(6))?.trips).to.deep.equal([10]);
+    });
+  }
 });
 
 describe('a voter of several groups', () => {
