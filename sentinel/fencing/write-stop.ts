@@ -11,11 +11,12 @@ import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
 import { unfenceFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
+import { awaitsToken } from './guard.js';
 
 export type WriteStop =
   /** Too few voters grant the lease. */
   | { readonly cause: 'no-lease' }
-  /** Its local monitor holds the lease, and the unfence has not finished. */
+  /** Its local monitor holds the lease, and the unfence has not finished or still lacks its fencing token. */
   | { readonly cause: 'unfencing' }
   /** The master is fenced although leases are disabled. */
   | { readonly cause: 'fenced' }
@@ -67,9 +68,9 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   return { cause: (isOwn ? isUnfencing(state) : beat?.isUnfencing === true) ? 'unfencing' : 'no-lease' };
 }
 
-/** Whether only the engine's unfence keeps the local master from accepting writes. */
+/** Whether the local master has its lease, and waits only for a fencing token or for the engine's unfence. */
 export function isUnfencing(state: State): boolean {
-  return state.guard.state === 'unfencing' && holdsLease(state);
+  return (state.guard.state === 'unfencing' || awaitsToken(state)) && holdsLease(state);
 }
 
 /** The permission error that prevents unfencing the local server, or null. */

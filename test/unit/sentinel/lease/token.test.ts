@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { writeStop } from '../../../../sentinel/fencing/write-stop.js';
 import { isHealthy } from '../../../../tools/simulator/model/group-health.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
@@ -62,6 +63,18 @@ describe('fencing tokens', () => {
     world.start(5);
     world.run(3000);
     expect([epoch(), tokens.length, world.server(5).isWritable]).to.deep.equal([before, count, true]);
+  });
+
+  it('are not reported as a missing lease while restarted voters cannot elect anyone', () => {
+    for (const n of [5, 6, 7]) {
+      const { disk } = world.host(n);
+      world.kill(n);
+      world.host(n).disk = disk && { ...disk, longestLeaseMs: 20_000 };
+      world.start(n);
+    }
+    world.server(5).fence(true);
+    world.run(1500);
+    expect([5, 6].map((n) => writeStop(world.state(n))?.cause)).to.deep.equal(['unfencing', 'unfencing']);
   });
 
   it('need no further election for a switchover to a host that was restarted', () => {
