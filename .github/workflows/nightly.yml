@@ -17,6 +17,8 @@ jobs:
       fail-fast: false
       matrix:
         suite:
+          - seeds
+          - operations
           - variants
           - engines
           - addresses
@@ -34,8 +36,6 @@ jobs:
           - quick-start
           - chart
           - sweeps
-          - seeds
-          - operations
           - node24
     runs-on: ubuntu-24.04
     timeout-minutes: 180

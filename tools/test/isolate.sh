@@ -20,4 +20,6 @@ mount -t tmpfs -o mode=755 netns /etc/netns
 # In memory, because one test's writes to a shared disk would delay the flushes of all others.
 mount -t tmpfs -o mode=1777 tmp "$TMPDIR"
 
-exec "$@"
+# This shell stays as process 1, which reaps orphans. It reports the processor time of everything that has ended.
+trap 'times >"${TIMES_FILE:-/dev/null}"' EXIT
+"$@"

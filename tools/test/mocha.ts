@@ -31,6 +31,8 @@ export interface MochaRun {
   readonly grep?: string;
   /** Starts another version of Node. */
   readonly node?: CommandLine;
+  /** Whether no other suite runs meanwhile, so that the output of a single process can be printed as it comes. */
+  readonly isOnlySuite?: boolean;
   /** For mocha. */
   readonly flags?: readonly string[];
 }
@@ -54,7 +56,7 @@ export interface FileTime {
   readonly file: string;
   /** The tests and their hooks. It includes the loading of the file, unless several files share a process. */
   readonly ms: number;
-  /** The processor time of all its processes. It is known only for a file that has a process of its own. */
+  /** The processor time of all its processes. It is known only for an isolated file. */
   readonly cpuMs?: number;
 }
 
@@ -76,7 +78,6 @@ const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
-const TIMED = join(ROOT, 'tools/test/timed.sh');
 /** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
 const V8_FLAGS = [
   '--min-semi-space-size=16',
@@ -133,30 +134,33 @@ function makeDirectory(): string {
   return directory;
 }
 
-/**
- * Runs mocha once. A run that shares the machine prints its output in one piece when it has ended. The names of the
- * run's own files begin with `prefix`.
- */
+/** Runs mocha once. The names of the run's own files begin with `prefix`. */
 async function runBatch(session: Session, files: readonly string[], prefix: string): Promise<Result> {
   const { mode, compiled, directory, options } = session;
-  const [tallyFile, timesFile, outputFile] = [`${prefix}.tally`, `${prefix}.times`, `${prefix}.output`];
-  const env = { ...options.env, TALLY_FILE: tallyFile };
-  const mocha = commandFor(session, files);
-  if (mode === 'parallel') {
-    const exit = await launch([...mocha, '--parallel', '--jobs', String(availableParallelism())], { ...options, env });
-    return readResult(exit, tallyFile, compiled);
-  }
-  const timed: CommandLine = [TIMED, timesFile, ...mocha];
-  const output = openSync(outputFile, 'a');
-  const exit = await (mode === 'isolated'
-    ? launch([ISOLATE, ...timed], { ...options, env: { ...env, TMPDIR: join(directory, 't') }, output })
-    : launch(timed, { ...options, env, output }));
-  closeSync(output);
-  const text = readIfPresent(outputFile).trim();
-  if (text !== '') print(`--- ${files.join(', ')}\n  ${text}\n\n`, options.output);
+  const [tallyFile, timesFile] = [`${prefix}.tally`, `${prefix}.times`];
+  const isIsolated = mode === 'isolated';
+  const isolation = isIsolated ? { TIMES_FILE: timesFile, TMPDIR: join(directory, 't') } : {};
+  const launching = { ...options, env: { ...options.env, ...isolation, TALLY_FILE: tallyFile } };
+  const command = commandFor(session, files);
+  const isAlone = mode === 'parallel' || (session.isOnlySuite === true && files.length === session.files.length);
+  const exit = await (isAlone ? launch(command, launching) : launchBeside(command, launching, { files, prefix }));
   const { failure, tally } = readResult(exit, tallyFile, compiled);
-  const cpu = files.length === 1 ? { cpuMs: cpuMsIn(readIfPresent(timesFile)) } : {};
+  const cpu = isIsolated ? { cpuMs: cpuMsIn(readIfPresent(timesFile)) } : {};
   return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, ...cpu })) } };
+}
+
+/** Like `launch`, but prints the output in one piece at the end, because other files are running too. */
+async function launchBeside(
+  command: CommandLine,
+  options: LaunchOptions,
+  { files, prefix }: { files: readonly string[]; prefix: string },
+): Promise<string | null> {
+  const output = openSync(`${prefix}.output`, 'a');
+  const exit = await launch(command, { ...options, output });
+  closeSync(output);
+  const text = readIfPresent(`${prefix}.output`).trim();
+  if (text !== '') print(`--- ${files.join(', ')}\n  ${text}\n\n`, options.output);
+  return exit;
 }
 
 function combine(results: readonly Result[], batches: readonly (readonly string[])[]): Result {
@@ -171,10 +175,27 @@ function combine(results: readonly Result[], batches: readonly (readonly string[
 }
 
 function commandFor(session: Session, files: readonly string[]): CommandLine {
-  const { node = [process.execPath, ...V8_FLAGS], flags = [], isShort, grep = '', compiled, directory } = session;
+  const { node = [process.execPath, ...V8_FLAGS], flags = [], mode, isShort, grep = '', compiled, directory } = session;
   const titles = `^${isShort ? '(?![^]*@long)' : ''}[^]*(?:${grep})`;
-  const mocha = [MOCHA, '--config', join(directory, SETTINGS), '--require', compiled.moduleOf(PLUGIN), ...flags];
-  return [...node, '--enable-source-maps', ...mocha, '--grep', titles, ...files.map(compiled.moduleOf)];
+  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism())] : [];
+  const mocha = [
+    MOCHA,
+    '--config',
+    join(directory, SETTINGS),
+    '--require',
+    compiled.moduleOf(PLUGIN),
+    ...flags,
+    ...jobs,
+  ];
+  const command = [
+    ...node,
+    '--enable-source-maps',
+    ...mocha,
+    '--grep',
+    titles,
+    ...files.map(compiled.moduleOf),
+  ] as const;
+  return mode === 'isolated' ? [ISOLATE, ...command] : command;
 }
 
 /** `exit` is the result of `launch`. A test that ends the process with status 0 must not hide the tests after it. */

@@ -56,6 +56,7 @@ async function hasRoom(): Promise<boolean> {
   return idleMs() - before >= WANTED_IDLE_SHARE * OBSERVATION_MS;
 }
 
+/** Includes the time of background work, which gives way. */
 function idleMs(): number {
-  return cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  return cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
 }

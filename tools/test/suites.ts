@@ -25,7 +25,14 @@ export interface Suite {
   readonly work: Work;
 }
 
-export type Work = { readonly kind: 'command'; readonly command: () => CommandLine } | MochaWork;
+export type Work = CommandWork | MochaWork;
+
+interface CommandWork {
+  readonly kind: 'command';
+  readonly command: () => CommandLine;
+  /** Whether it has no timeouts, and uses only the processor time that the other suites leave. */
+  readonly isBackground?: true;
+}
 
 interface MochaWork {
   readonly kind: 'mocha';
@@ -103,6 +110,20 @@ export const SUITES: readonly Suite[] = [
     stage: 'test',
     ...WITH_SERVERS,
     work: short('isolated', ...SERVER_FILES),
+  },
+  {
+    name: 'seeds',
+    summary: `${FRESH_SEEDS.cores} simulated worlds, from a random seed`,
+    stage: 'all',
+    after: 'build',
+    work: simulateFreshSeeds('--mixed', FRESH_SEEDS.cores),
+  },
+  {
+    name: 'operations',
+    summary: `${FRESH_SEEDS.whole} simulated clusters of whole monitors, from a random seed`,
+    stage: 'all',
+    after: 'build',
+    work: simulateFreshSeeds('--whole', FRESH_SEEDS.whole),
   },
   {
     name: 'variants',
@@ -235,20 +256,6 @@ export const SUITES: readonly Suite[] = [
     work: long('parallel', 'test/{simulation,unit}/**/*.test.ts'),
   },
   {
-    name: 'seeds',
-    summary: `${FRESH_SEEDS.cores} simulated worlds, from a random seed`,
-    stage: 'all',
-    after: 'build',
-    work: simulateFreshSeeds('--mixed', FRESH_SEEDS.cores),
-  },
-  {
-    name: 'operations',
-    summary: `${FRESH_SEEDS.whole} simulated clusters of whole monitors, from a random seed`,
-    stage: 'all',
-    after: 'build',
-    work: simulateFreshSeeds('--whole', FRESH_SEEDS.whole),
-  },
-  {
     name: 'node24',
     summary: 'the unit tests on Node 24',
     stage: 'all',
@@ -267,7 +274,7 @@ export function chooseSuites(table: readonly Suite[], names: readonly string[]):
 
 /** Whether other such suites may run beside this one. The rest keep every processor busy. */
 export function sharesMachine({ work }: Suite): boolean {
-  return work.kind === 'mocha' && work.mode !== 'parallel';
+  return work.kind === 'mocha' ? work.mode !== 'parallel' : work.isBackground === true;
 }
 
 /**
@@ -325,5 +332,9 @@ function not(patterns: readonly string[]): readonly string[] {
 
 function simulateFreshSeeds(kind: string, count: number): Work {
   const range = () => ['--seeds', String(count), '--from', String(randomInt(2 ** 31))];
-  return { kind: 'command', command: () => ['npm', 'run', '-s', 'simulate', '--', kind, ...range()] };
+  return {
+    kind: 'command',
+    isBackground: true,
+    command: () => ['npm', 'run', '-s', 'simulate', '--', kind, ...range()],
+  };
 }

@@ -56,13 +56,14 @@ async function runInThreads(io: Io, simulation: Simulation): Promise<Totals> {
   }
 }
 
-/** The clock of a run, and rate-limited progress messages on stderr. */
+/** The clock of a run, and progress messages on stderr, which become rarer in a long run. */
 export function createProgress(io: Io): { nowMs: () => number; report: (text: string) => void } {
   const nowMs = (): number => (io.timers ?? systemTimers).nowMs();
-  let nextMs = nowMs() + PROGRESS_INTERVAL_MS;
+  const startMs = nowMs();
+  let nextMs = startMs + PROGRESS_INTERVAL_MS;
   const report = (text: string): void => {
     if (nowMs() < nextMs) return;
-    nextMs = nowMs() + PROGRESS_INTERVAL_MS;
+    nextMs = nowMs() + Math.max(PROGRESS_INTERVAL_MS, (nowMs() - startMs) / 10);
     io.stderr.write(`${text}\n`);
   };
   return { nowMs, report };
