@@ -81,23 +81,6 @@ describe('a running cluster', function () {
       return reply;
     }
 
-    /** Sends the command to each monitor in turn, as tools do, and returns the number of new revisions. */
-    async function onEach(words: string): Promise<number> {
-      const { revision } = await configOf(1);
-      for (const n of HOSTS) expect(await sentinel(n, words), `monitor ${n}`).to.equal('OK');
-      return (await configOf(1)).revision - revision;
-    }
-
-    const published: string[] = [];
-    let subscriber: Redis;
-    before(async () => {
-      subscriber = new Redis({ host: site.address(3), port: 26_379, password: PASSWORD, enableReadyCheck: false });
-      subscriber.on('pmessage', (_pattern, channel, payload) => published.push(`${channel} ${payload}`));
-      await subscriber.psubscribe('?monitor');
-    });
-    after(() => subscriber.disconnect());
-    const awaitPublished = (line: string) => waitFor(line, () => published.includes(line), WAIT_MS);
-
     const monitorCache = `MONITOR cache ${site.address(1)} 6380 2`;
 
     const awaitReplica = (port: number) =>
@@ -129,23 +112,6 @@ describe('a running cluster', function () {
       expect(await sentinel(3, monitorCache)).to.include(`quorate.yaml does not list ${cache(1)}`);
       expect(await sentinel(1, monitorCache)).to.match(/m3 .*: the password of cache would be sent to .* --force$/);
       await reload(3, (file) => ({ ...file, groups: file.groups.slice(0, 1) }));
-    });
-
-    it('adds a master with its replicas, and removes it, however many monitors are told', async () => {
-      expect(await onEach(monitorCache)).to.equal(1);
-      expect((await configOf(2)).configuration.groups[1]).to.deep.equal({
-        name: 'cache',
-        engine: 'redis',
-        servers: HOSTS.map(cache),
-      });
-      const isHealthy = async (n: number) => (await get<Partial<GroupDocument>>(n, 'groups/cache')).state === 'ok';
-      for (const n of HOSTS) await waitFor('a healthy cache', () => isHealthy(n), WAIT_MS);
-      expect(await sentinel(3, 'GET-MASTER-ADDR-BY-NAME cache')).to.deep.equal([site.address(1), '6380']);
-      expect(await onEach('REMOVE cache')).to.equal(1);
-      expect(await sentinel(2, 'MASTER cache')).to.equal('ERR No such master with that name');
-      expect(await caches[0]?.cli('SET', 'key', 'value')).to.include('OK');
-      await awaitPublished('+monitor master cache ? 0 quorum 2');
-      await awaitPublished(`-monitor master cache ${site.address(1)} 6380`);
     });
   });
 

@@ -103,38 +103,6 @@ describe('a server that cannot be supervised', () => {
   });
 });
 
-describe('a master with a wrong password @long', () => {
-  let site: Site;
-  before(() => void (site = new Site()));
-  after(() => site.close());
-
-  it('is not replaced, and recovers when the password is fixed', async () => {
-    const cliArgs = ['-a', 'secret', '--no-auth-warning'];
-    await site.startServers({ args: ['requirepass secret', 'masterauth secret'], cliArgs });
-    await site.startMonitors({ group: { auth: { password: 'secret' } } });
-    await site.settle();
-    const before = await site.document(1);
-    await site.server(1).cli('CONFIG', 'SET', 'requirepass', 'changed');
-    const asChanged = ['-a', 'changed', '--no-auth-warning'];
-    await site
-      .server(1)
-      .cli(...asChanged, 'CLIENT', 'KILL', 'TYPE', 'normal', 'SKIPME', 'no')
-      .catch(() => undefined);
-    for (const n of [1, 2, 3]) {
-      await site.waitFor('the wrong password', n, ({ servers }) => servers[0]?.status.text === 'wrong password');
-    }
-    const age = before.last_changed_seconds ?? 0;
-    await site.waitFor('three more seconds with the same table', 2, ({ last_changed_seconds: seconds, epoch }) => {
-      expect(epoch).to.equal(before.epoch);
-      return (seconds ?? 0) >= age + 3;
-    });
-    expect(await site.server(2).cli('ROLE')).to.include('slave');
-    await site.server(1).cli(...asChanged, 'CONFIG', 'SET', 'requirepass', 'secret');
-    await site.settle();
-    expect(await site.document(2)).to.include({ epoch: before.epoch, master: '127.0.5.1' });
-  });
-});
-
 /** A proxy on port 6379 for the server on port 6380. It replaces one text in the answers by another of the same length. */
 async function lyingProxy({ host, says }: { host: string; says: readonly [string, string] }): Promise<Cleanup> {
   const server = createTcpServer((client) => {

@@ -31,6 +31,18 @@ describe('whole monitors', () => {
       expect((await site.document(1)).epoch).to.equal(epoch);
     });
 
+    it('do not replace a master that rejects their password, and recover when it is fixed', async () => {
+      const { epoch } = await site.document(1);
+      site.server(1).fault = { kind: 'faulty', fault: 'wrong-password', detail: 'rejected the password' };
+      for (const n of [1, 2, 3])
+        await site.waitFor('the status', async () => (await statusOf(1, n)) === 'wrong password');
+      await site.cluster.clock.sleep(30_000);
+      expect([(await site.document(2)).epoch, site.server(2).role]).to.deep.equal([epoch, 'replica']);
+      site.server(1).fault = null;
+      await site.settle();
+      expect(await site.document(2)).to.include({ epoch, master: site.address(1) });
+    });
+
     it('stop a master that is cut off within the configured lease, replace it, and take it back', async () => {
       site.cluster.network.cut(1);
       await site.cluster.clock.sleep(5000);

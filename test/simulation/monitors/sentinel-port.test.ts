@@ -14,6 +14,21 @@ describe('a cluster, for a Sentinel client,', () => {
   const sentinel = (n: number, words: string) => site.sentinel(n, ['SENTINEL', ...words.split(' ')], PASSWORD);
   const fieldOf = (reply: string, name: string) => new RegExp(`\n${name}\r\n.*\r\n(.*)`).exec(reply)?.[1] ?? '';
 
+  /** Subscribes on host 3 for this time. @returns the messages, as `channel payload` */
+  const subscribe = (pattern: string, forMs: number) =>
+    site.cluster.runClient(3, async (timers, tcp) => {
+      const socket = tcp.connect({ host: site.address(3), port: 26_379 });
+      let received = '';
+      socket.on('data', (bytes) => (received += String(bytes)));
+      await once(socket, 'connect');
+      socket.write(encodeCommand(['AUTH', PASSWORD]));
+      socket.write(encodeCommand(['PSUBSCRIBE', pattern]));
+      await pause(timers, forMs);
+      return [...received.matchAll(/^(\S+)\r\n.*\r\n(master .*)/gm)].map(
+        ([, channel, payload]) => `${channel} ${payload}`,
+      );
+    });
+
   before(async () => {
     site = await openSite();
     site.startServers(HOSTS, 6380);
@@ -23,21 +38,7 @@ describe('a cluster, for a Sentinel client,', () => {
   after(() => site.close());
 
   it('applies the options of SET as one revision, however many monitors are told', async () => {
-    const published = site.cluster.runClient(3, async (timers, tcp) => {
-      const socket = tcp.connect({ host: site.address(3), port: 26_379 });
-      let received = '';
-      await once(
-        socket.on('data', (bytes) => (received += String(bytes))),
-        'connect',
-      );
-      for (const words of [
-        ['AUTH', PASSWORD],
-        ['PSUBSCRIBE', '+set'],
-      ])
-        socket.write(encodeCommand(words));
-      await pause(timers, 2000);
-      return received.match(/^master .*/gm);
-    });
+    const published = subscribe('+set', 2000);
     const options = 'down-after-milliseconds 4500 failover-timeout 60000 PARALLEL-SYNCS 1';
     for (const n of HOSTS) expect(await sentinel(n, `SET telemetry ${options}`)).to.equal(OK);
     const { revision, history } = await site.configuration(3);
@@ -51,8 +52,8 @@ describe('a cluster, for a Sentinel client,', () => {
     });
     expect(fieldOf(await sentinel(2, 'MASTER telemetry'), 'down-after-milliseconds')).to.equal('4500');
     expect(await published).to.deep.equal([
-      'master telemetry 10.0.0.1 6379 down-after-milliseconds 4500',
-      'master telemetry 10.0.0.1 6379 parallel-syncs 1',
+      '+set master telemetry 10.0.0.1 6379 down-after-milliseconds 4500',
+      '+set master telemetry 10.0.0.1 6379 parallel-syncs 1',
     ]);
   });
 
@@ -76,6 +77,30 @@ describe('a cluster, for a Sentinel client,', () => {
       expect((await site.configuration(2)).revision).to.equal(revision);
     });
   }
+
+  it('adds a master with its replicas, and removes it, however many monitors are told', async () => {
+    const published = subscribe('?monitor', 20_000);
+    const expectOneRevision = async (words: string): Promise<void> => {
+      const { revision } = await site.configuration(1);
+      for (const n of HOSTS) expect(await sentinel(n, words), `monitor ${n}`).to.equal(OK);
+      expect((await site.configuration(1)).revision).to.equal(revision + 1);
+    };
+    await expectOneRevision('MONITOR cache 10.0.0.1 6380 2');
+    expect((await site.configuration(2)).configuration.groups[1]).to.deep.equal({
+      name: 'cache',
+      engine: 'redis',
+      servers: HOSTS.map((n) => site.server(n, 6380).id),
+    });
+    await site.settle(HOSTS, 'cache');
+    expect(await sentinel(3, 'GET-MASTER-ADDR-BY-NAME cache')).to.equal('*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6380\r\n');
+    await expectOneRevision('REMOVE cache');
+    expect(await sentinel(2, 'MASTER cache')).to.equal('-ERR No such master with that name\r\n');
+    expect(site.server(1, 6380).isWritable).to.equal(true);
+    expect(await published).to.deep.equal([
+      '+monitor master cache ? 0 quorum 2',
+      '-monitor master cache 10.0.0.1 6380',
+    ]);
+  });
 
   // redis-py (4.3, `discover_master`) asks for all masters, and uses the one of its group unless it is down.
   it('lists a new master in SENTINEL MASTERS only when that master accepts writes', async () => {
