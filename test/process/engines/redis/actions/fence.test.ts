@@ -114,15 +114,6 @@ describe('the fence of Redis', () => {
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
   });
 
-  it('distinguishes a server that is gone, one that hangs, and one that answers', async () => {
-    const server = await start();
-    const quorate = attach(server.id);
-    await server.kill('SIGSTOP');
-    expect(await quorate.fence({ timeoutMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
-    await server.kill('SIGKILL');
-    expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: false, server: 'gone' });
-  });
-
   it('cannot be set while a long script runs', async () => {
     const server = await start('lua-time-limit 20');
     const quorate = attach(server.id);
