@@ -1,12 +1,16 @@
 // Fixtures for tests that copy diverged writes from a real Redis server.
 
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { completed, forkOf, serverId, type Position, type ServerId } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { CopyResult } from '../../../src/engines/contract/diverged-writes.js';
 import { answered } from '../contract/engine-contract.js';
-import type { RedisProcess } from './redis-server.js';
+import { startRedis, type RedisProcess } from './redis-server.js';
 import { waitFor } from '../wait-for.js';
 import { TIMEOUT_MS } from './redis-engine.js';
+import { freshHost } from './loopback.js';
 
 /** The files of a copy, by name. */
 export type Copied = Map<string, Buffer>;
@@ -45,6 +49,20 @@ export async function copyInto(
   });
   if (result === undefined) throw new Error('the engine copies nothing');
   return result;
+}
+
+/** The sorted keys that a spare server finds in an RDB snapshot, as described in docs/guides/lost-and-found.md. */
+export async function keysIn(snapshot: Buffer = Buffer.alloc(0)): Promise<readonly string[]> {
+  const dir = await mkdtemp(join(tmpdir(), 'quorate-spare-'));
+  try {
+    await writeFile(join(dir, 'dump.rdb'), snapshot);
+    const spare = await startRedis({ host: freshHost(), port: 6379, dir });
+    const keys = (await spare.cli('KEYS', '*')).split('\n').toSorted();
+    await spare.stop();
+    return keys;
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
 }
 
 export async function positionOf(server: EngineServer): Promise<Position> {

@@ -9,6 +9,7 @@ import { prepareRedis } from '../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { runCommand } from '../run-command.js';
 import { waitFor } from '../wait-for.js';
+import { freshHost } from './loopback.js';
 
 export interface RedisStart {
   readonly host: string;
@@ -107,6 +108,23 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
   running.add(server);
   await awaitAnswer(server, start);
   return server;
+}
+
+/** Starts a server on the standard port of an unused loopback address, with these lines in its redis.conf. */
+export function freshRedis(...args: readonly string[]): Promise<RedisProcess> {
+  return startRedis({ host: freshHost(), port: 6379, args });
+}
+
+/** The same for a replica. Does not wait for its link. */
+export function freshReplica(replicaOf: RedisProcess, ...args: readonly string[]): Promise<RedisProcess> {
+  return startRedis({ host: freshHost(), port: 6379, replicaOf, args });
+}
+
+/** `min-replicas-to-write/min-replicas-max-lag` of a server. */
+export async function limitsOf(server: RedisProcess): Promise<string> {
+  const names = ['min-replicas-to-write', 'min-replicas-max-lag'];
+  const replies = await Promise.all(names.map((name) => server.cli('CONFIG', 'GET', name)));
+  return replies.map((reply) => reply.split('\n')[1]).join('/');
 }
 
 /** For `after` and `afterEach`: stops every server that is still running. */

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { Redis } from 'ioredis';
 import { startSentinel, type RealProcess } from '../../kit/servers/redis-sentinel.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { stopAllRedis, freshRedis, freshReplica, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from '../../unit/ports/resp/loopback-cluster.js';
@@ -30,8 +30,8 @@ describe('resp/server with real clients', () => {
   let replica: RedisProcess;
   before(async () => {
     bed = await startTestServer();
-    master = await startRedis({ host: freshHost(), port: 6379 });
-    replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    master = await freshRedis();
+    replica = await freshReplica(master);
     bed.supervisor.snapshots = [snapshotOf(master, replica)];
   });
   after(async () => {
@@ -108,13 +108,8 @@ describe('resp/server with real clients', () => {
 
     for (const what of ['MASTER', 'REPLICAS']) {
       it(`SENTINEL ${what} has the same fields in the same order`, async () => {
-        const names = (text: string): string[] =>
-          text
-            .trimEnd()
-            .split('\n')
-            .filter((_, place) => place % 2 === 0);
-        const theirs = names(await askSentinel('SENTINEL', what, GROUP));
-        expect(names(await cli('SENTINEL', what, GROUP))).to.deep.equal(theirs);
+        const theirs = fieldNames(await askSentinel('SENTINEL', what, GROUP));
+        expect(fieldNames(await cli('SENTINEL', what, GROUP))).to.deep.equal(theirs);
         expect(theirs.length).to.equal(what === 'MASTER' ? 20 : 21);
       });
     }
@@ -122,13 +117,8 @@ describe('resp/server with real clients', () => {
     it('SENTINEL SENTINELS has the same fields in the same order', async () => {
       bed.supervisor.snapshots = [{ ...snapshotOf(master, replica), monitors: [monitorSnapshot('127.0.0.6:26379')] }];
       await askSentinel('PUBLISH', '__sentinel__:hello', helloOf(sentinel, master));
-      const names = (text: string): string[] =>
-        text
-          .trimEnd()
-          .split('\n')
-          .filter((_, place) => place % 2 === 0);
-      const theirs = names(await askSentinel('SENTINEL', 'SENTINELS', GROUP));
-      expect(names(await cli('SENTINEL', 'SENTINELS', GROUP))).to.deep.equal(theirs);
+      const theirs = fieldNames(await askSentinel('SENTINEL', 'SENTINELS', GROUP));
+      expect(fieldNames(await cli('SENTINEL', 'SENTINELS', GROUP))).to.deep.equal(theirs);
       expect(theirs).to.have.length(14);
     });
 
@@ -167,6 +157,12 @@ describe('resp/server with real clients', () => {
     }
   });
 });
+
+/** redis-cli prints names and values on alternate lines. */
+function fieldNames(reply: string): string[] {
+  const lines = reply.trimEnd().split('\n');
+  return lines.filter((_, place) => place % 2 === 0);
+}
 
 /** The hello of a Sentinel that does not exist. */
 function helloOf({ host }: RealProcess, master: RedisProcess): string {

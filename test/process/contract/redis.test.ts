@@ -1,7 +1,7 @@
 import { redisKind } from '../../../src/engines/redis/redis-kind.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, freshRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
 import { describeFence } from '../../kit/contract/fence-contract.js';
 import { describeRelease } from '../../kit/contract/release-contract.js';
@@ -13,7 +13,7 @@ const fixture: EngineFixture = {
       { auth: null, tls: null, engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] } },
       { clientName: 'quorate-test', timers: systemTimers },
     ),
-  startMaster: async () => contractServer(await startRedis({ host: freshHost(), port: 6379 })),
+  startMaster: async () => contractServer(await freshRedis()),
   startReplica: async ({ id }) => {
     const [host = '', port] = id.split(':');
     return contractServer(await startRedis({ host: freshHost(), port: 6379, replicaOf: { host, port: Number(port) } }));

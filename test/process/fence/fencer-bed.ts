@@ -75,10 +75,3 @@ export class FencerBed {
     return this.reports.map(({ method, result }) => `${method} ${result}`);
   }
 }
-
-/** `min-replicas-to-write/min-replicas-max-lag` of a server. */
-export async function limitsOf(server: RedisProcess): Promise<string> {
-  const names = ['min-replicas-to-write', 'min-replicas-max-lag'];
-  const replies = await Promise.all(names.map((name) => server.cli('CONFIG', 'GET', name)));
-  return replies.map((reply) => reply.split('\n')[1]).join('/');
-}

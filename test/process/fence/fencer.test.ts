@@ -10,10 +10,9 @@ import { systemTimers } from '../../../src/platform/timers.js';
 import { ROOT } from '../../../tools/root.js';
 import { answered, done, notDone } from '../../kit/contract/engine-contract.js';
 import { listLog } from '../../kit/list-log.js';
-import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { stopAllRedis, limitsOf, freshRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { FencerBed, limitsOf } from './fencer-bed.js';
+import { FencerBed } from './fencer-bed.js';
 
 /** Each step of a fence gets only a share of this: the disk a tenth. */
 const TIMEOUT_MS = 20_000;
@@ -53,10 +52,8 @@ describe('the fencer', () => {
     await stopAllRedis();
   });
 
-  const startServer = (...args: string[]): Promise<RedisProcess> => startRedis({ host: freshHost(), port: 6379, args });
-
   it("restores the operator's limits, also those that were changed later", async () => {
-    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const { fencer } = await bed.start(server);
     done(await fencer.fence(server.id, FENCE));
     expect(await limitsOf(server)).to.equal('1000000/7');
@@ -71,7 +68,7 @@ describe('the fencer', () => {
   });
 
   it("saves the operator's limits before it overwrites them, and never those of the fence", async () => {
-    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const whileSaving: string[] = [];
     const rename: typeof nodeFileSystem.rename = async (from, to) => {
       whileSaving.push(await limitsOf(server));
@@ -84,7 +81,7 @@ describe('the fencer', () => {
   });
 
   it("restores the operator's limits after a fenced promotion", async () => {
-    const server = await startServer('replicaof 127.0.0.1 1', 'min-replicas-to-write 2', 'min-replicas-max-lag 5');
+    const server = await freshRedis('replicaof 127.0.0.1 1', 'min-replicas-to-write 2', 'min-replicas-max-lag 5');
     const { fencer, toServer } = await bed.start(server);
     done(await toServer.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
     expect(await limitsOf(server)).to.equal('1000000/5');
@@ -93,7 +90,7 @@ describe('the fencer', () => {
   });
 
   it("restores the operator's limits after a crash between fence and unfence", async () => {
-    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const before = await bed.start(server);
     done(await before.fencer.fence(server.id, FENCE));
     await before.toServer.close();
@@ -104,7 +101,7 @@ describe('the fencer', () => {
   });
 
   it("does not change the operator's limits when a restarted monitor finds its master unfenced", async () => {
-    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const { fencer } = await bed.start(server);
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
@@ -114,7 +111,7 @@ describe('the fencer', () => {
   });
 
   it("changes the number of replicas on an unfenced server, and never mistakes it for the operator's limit", async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer } = await bed.start(server);
     const openWith = async (minReplicas: number): Promise<string> => {
       fencer.require(minReplicas);
@@ -136,7 +133,7 @@ describe('the fencer', () => {
     ['waives no replica of a server with a Unix socket', '2/13', { lines: ['unixsocket local.sock'] }],
   ] as [string, string, { reply?: string; lines?: string[] }][]) {
     it(title, async () => {
-      const server = await startServer(...lines);
+      const server = await freshRedis(...lines);
       bed.options = { watchdogs: [watchdogOf(server, reply)] };
       const { fencer } = await bed.start(server);
       fencer.require(2, 1);
@@ -149,7 +146,7 @@ describe('the fencer', () => {
   }
 
   it('does not mistake the limits that it set before a restart for those of the operator', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const before = await bed.start(server);
     before.fencer.require(2);
     done(await before.fencer.unfence(server.id, TIMEOUT_MS));
@@ -161,7 +158,7 @@ describe('the fencer', () => {
   });
 
   it("unfences a server that started fenced with the limits of the group's configuration", async () => {
-    const server = await startServer(`include ${ROOT}/conf/redis-managed.conf`);
+    const server = await freshRedis(`include ${ROOT}/conf/redis-managed.conf`);
     const { fencer, toServer } = await bed.start(server);
     expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
@@ -173,7 +170,7 @@ describe('the fencer', () => {
   });
 
   it('fences once for all requests at the same time', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer } = await bed.start(server);
     const both = await Promise.all([fencer.fence(server.id, FENCE), fencer.fence(server.id, FENCE)]);
     both.forEach(done);
@@ -181,7 +178,7 @@ describe('the fencer', () => {
   });
 
   it('ends in the state of the latest request', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer, toServer } = await bed.start(server);
     const requests = [
       fencer.fence(server.id, FENCE),
@@ -197,7 +194,7 @@ describe('the fencer', () => {
   });
 
   it('leaves the clients connected on request', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer } = await bed.start(server);
     const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
     client.on('error', () => undefined);
@@ -209,7 +206,7 @@ describe('the fencer', () => {
   });
 
   it('kills a server that hangs within the timeout, and the server does not accept writes when it is back', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer, toServer } = await bed.start(server);
     const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
     client.on('error', () => undefined);
@@ -238,7 +235,7 @@ describe('the fencer', () => {
     ],
   ] as const) {
     it(title, async () => {
-      const server = await startServer(...lines);
+      const server = await freshRedis(...lines);
       const { fencer } = await bed.start(server, nodeFileSystem, nftablesOf());
       await server.cli('SET', 'key', 'x');
       await server.kill('SIGSTOP');
@@ -258,7 +255,7 @@ describe('the fencer', () => {
     ['escalates before a watchdog device resets the host', { device: '/dev/watchdog99' }, KILLED],
   ] as [string, { isBusy?: boolean; reply?: string; device?: string }, string[]][]) {
     it(title, async () => {
-      const server = await startServer();
+      const server = await freshRedis();
       bed.options = { watchdogs: [watchdogOf(server, reply, device)], isBusy: () => isBusy };
       const { fencer } = await bed.start(server);
       await server.kill('SIGSTOP');
@@ -275,7 +272,7 @@ describe('the fencer', () => {
     ['escalates if the server confirmed a fence only before the request', false, KILLED],
   ] as const) {
     it(title, async () => {
-      const server = await startServer();
+      const server = await freshRedis();
       const { fencer } = await bed.start(server);
       const fence = (keepsClients: boolean) =>
         fencer.fence(server.id, { ...FENCE, askMs: keepsClients ? FENCE.askMs : SILENT_MS, keepsClients });
@@ -295,7 +292,7 @@ describe('the fencer', () => {
     ['function', ['FCALL', 'spin', '0']],
   ] as const) {
     it(`kills a long ${what} that has not written, and needs no escalation`, async () => {
-      const server = await startServer('lua-time-limit 20');
+      const server = await freshRedis('lua-time-limit 20');
       await server.cli(
         'FUNCTION',
         'LOAD',
@@ -313,7 +310,7 @@ describe('the fencer', () => {
 
   it('reports and renews the block of a server without CONFIG, and lifts it when the server may be unfenced', async () => {
     const asked: string[] = [];
-    const server = await startServer('rename-command CONFIG ""');
+    const server = await freshRedis('rename-command CONFIG ""');
     const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftablesOf(asked));
     const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
     done(await fencer.fence(server.id, { askMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
@@ -325,7 +322,7 @@ describe('the fencer', () => {
   });
 
   it('kills a server that runs a long script which has written', async () => {
-    const server = await startServer('lua-time-limit 20');
+    const server = await freshRedis('lua-time-limit 20');
     const { fencer, toServer } = await bed.start(server);
     const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
@@ -336,7 +333,7 @@ describe('the fencer', () => {
   });
 
   it('gives the reason for each fencing method that failed', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer } = await bed.start(server);
     await server.cli('ACL', 'SETUSER', 'default', '-config');
     await server.cli('SET', 'key', 'x');
@@ -354,7 +351,7 @@ describe('the fencer', () => {
   ] as const) {
     it(`blocks a server that it cannot configure, and unblocks it when it ${what}`, async () => {
       const asked: string[] = [];
-      const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+      const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
       const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftablesOf(asked));
       const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
       await server.cli('ACL', 'SETUSER', 'default', '-config');
@@ -376,7 +373,7 @@ describe('the fencer', () => {
   }
 
   it('reports and lifts the block of a master, also if the request for it got no reply', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     let isInForce = false;
     const nftables = {
       ask: async (line: string) => {
@@ -399,7 +396,7 @@ describe('the fencer', () => {
   });
 
   it('does nothing if no process listens', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const { fencer } = await bed.start(server);
     await server.kill('SIGKILL');
     done(await fencer.fence(server.id, FENCE));
@@ -408,7 +405,7 @@ describe('the fencer', () => {
   });
 
   it('does not wait for a disk that hangs', async () => {
-    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const hanging = { ...nodeFileSystem, writeDurably: () => new Promise<void>(() => undefined) };
     const { fencer } = await bed.start(server, hanging);
     // The disk gets a tenth of the timeout. A refusal that waited for a quarter would be reported as failed.
@@ -419,7 +416,7 @@ describe('the fencer', () => {
   });
 
   it('reports that it could not save the limits, and still fences', async () => {
-    const server = await startServer();
+    const server = await freshRedis();
     const full = { ...nodeFileSystem, writeDurably: () => Promise.reject(new Error('full')) };
     const { fencer } = await bed.start(server, full);
     done(await fencer.fence(server.id, FENCE));
@@ -427,7 +424,7 @@ describe('the fencer', () => {
   });
 
   it('does nothing for a server that was not attached', async () => {
-    const { fencer } = await bed.start(await startServer());
+    const { fencer } = await bed.start(await freshRedis());
     const stranger = serverId('127.0.0.1:1');
     expect(notDone(await fencer.fence(stranger, FENCE))).to.include('unknown to the fencer');
     expect(notDone(await fencer.unfence(stranger, TIMEOUT_MS))).to.include('unknown to the fencer');

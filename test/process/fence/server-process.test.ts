@@ -8,7 +8,7 @@ import { systemTimers } from '../../../src/platform/timers.js';
 import { done } from '../../kit/contract/engine-contract.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, freshRedis } from '../../kit/servers/redis-server.js';
 
 describe('the process of a server', () => {
   afterEach(stopAllRedis);
@@ -19,7 +19,6 @@ describe('the process of a server', () => {
   );
   afterEach(() => program.close());
 
-  const start = () => startRedis({ host: freshHost(), port: 6379 });
   const processOf = (server: ServerId) =>
     new SingleProcess(server, { open: () => program, isStopping: async () => false });
   const kill = async (its: SingleProcess, timeoutMs: number) => {
@@ -28,7 +27,7 @@ describe('the process of a server', () => {
     return { result: result.isForbidden === true ? 'skipped' : 'failed', detail: result.reason };
   };
   const startKnown = async (...args: string[]) => {
-    const server = await startRedis({ host: freshHost(), port: 6379, args });
+    const server = await freshRedis(...args);
     const its = processOf(server.id);
     its.learn(server.pid);
     return { server, its, activity: async () => (await its.inspect(5000)).activity };
@@ -98,11 +97,11 @@ describe('the process of a server', () => {
   });
 
   it('is not killed if the server never reported its PID', async () => {
-    expect((await kill(processOf((await start()).id), 5000)).result).to.equal('skipped');
+    expect((await kill(processOf((await freshRedis()).id), 5000)).result).to.equal('skipped');
   });
 
   it('is never killed for a server on another host', async () => {
-    const server = await startRedis({ host: freshHost(), port: 6379 });
+    const server = await freshRedis();
     const its = processOf(serverId('192.0.2.1:6379'));
     its.learn(server.pid);
     expect(await kill(its, 5000)).to.deep.equal({
@@ -113,7 +112,7 @@ describe('the process of a server', () => {
   });
 
   it('is never this process, nor process 1, nor one that does not exist', async () => {
-    const its = processOf((await start()).id);
+    const its = processOf((await freshRedis()).id);
     for (const pid of [process.pid, 0, 1, -1, 2 ** 30]) {
       its.learn(pid);
       expect((await kill(its, 5000)).result, String(pid)).to.equal('skipped');
@@ -121,7 +120,7 @@ describe('the process of a server', () => {
   });
 
   it('is not killed if it listens at another address', async () => {
-    const [server, other] = [await start(), await start()];
+    const [server, other] = [await freshRedis(), await freshRedis()];
     const its = processOf(server.id);
     its.learn(other.pid);
     expect((await kill(its, 5000)).detail).to.include('does not hold the listening socket');

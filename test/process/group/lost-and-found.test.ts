@@ -1,13 +1,12 @@
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, rmSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Manifest } from '../../../src/host/lost-and-found/manifest.js';
-import { freshHost } from '../../kit/servers/loopback.js';
-import { DEBIAN_SETTINGS, startRedis } from '../../kit/servers/redis-server.js';
+import { DEBIAN_SETTINGS } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
+import { keysIn } from '../../kit/servers/diverged-writes.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
@@ -79,7 +78,7 @@ describe('a returning master with writes that no other server has', function () 
       'dump.rdb',
       'manifest.json',
     ]);
-    expect(await keysIn(directoryOf(entry.id))).to.include.members(
+    expect(await keysIn(readFileSync(join(directoryOf(entry.id), 'dump.rdb')))).to.include.members(
       Array.from({ length: LONELY_KEYS }, (_, n) => `lonely:${n + 1}`),
     );
     expect(await site.server(1).cli('EXISTS', 'lonely:1')).to.equal('0');
@@ -171,14 +170,3 @@ describe('a returning master with writes that no other server has', function () 
     });
   });
 });
-
-/** The keys that a spare server finds in a saved RDB snapshot, as described in docs/guides/lost-and-found.md. */
-async function keysIn(directory: string): Promise<readonly string[]> {
-  const dir = mkdtempSync(join(tmpdir(), 'quorate-spare-'));
-  copyFileSync(join(directory, 'dump.rdb'), join(dir, 'dump.rdb'));
-  const spare = await startRedis({ host: freshHost(), port: 6379, dir });
-  const keys = (await spare.cli('KEYS', '*')).split('\n');
-  await spare.stop();
-  rmSync(dir, { recursive: true });
-  return keys;
-}

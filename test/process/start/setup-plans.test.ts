@@ -10,7 +10,7 @@ import { AppError } from '../../../src/platform/errors.js';
 import { applySteps } from '../../../src/platform/files/steps.js';
 import { whileListening } from '../../../src/cli/commands/setup/network.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
+import { stopAllRedis, freshRedis, freshReplica } from '../../kit/servers/redis-server.js';
 
 const SILENT = { write: () => true };
 
@@ -64,7 +64,7 @@ describe('the plan of a join', function () {
   }
 
   it('prepares no server for a group that has been released', async () => {
-    const server = await startRedis({ host: freshHost(), port: 6379 });
+    const server = await freshRedis();
     const given = { address: server.host, serverConfig: [join(server.dir, 'redis.conf')] };
     expect(await refusalOf(plan({ main: {} }, given))).to.equal('accepted');
     expect(await refusalOf(plan({ released: {} }, given))).to.include('found no running server for any group');
@@ -88,8 +88,8 @@ describe('the examination of a group that Sentinel supervises', () => {
   it('lets a takeover that is underway continue after the master has restarted, or says how to replace it', async () => {
     // A master that has restarted withholds full syncs.
     const args = ['repl-diskless-sync yes', 'repl-diskless-sync-delay 2147483647'];
-    const master = await startRedis({ host: freshHost(), port: 6379, args });
-    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const master = await freshRedis(...args);
+    const replica = await freshReplica(master);
     expect(await examine([replica.id, master.id], false)).to.include('does not replicate from');
     expect(await examine([replica.id, master.id], true)).to.equal('accepted');
     expect(await examine([replica.id], false)).to.include('wait until Sentinel has replaced it');

@@ -6,8 +6,7 @@ import { DROP_IN } from '../../../src/cli/commands/setup/process-unit.js';
 import { ROOT } from '../../../tools/root.js';
 import { GROUP } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
-import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
+import { stopAllRedis, freshRedis } from '../../kit/servers/redis-server.js';
 import { TakeoverSite } from './takeover-site.js';
 
 /** Runs its arguments with a copy of /etc, and the sign of a running systemd. */
@@ -50,7 +49,7 @@ esac
   });
 
   it('plans a drop-in for a server that does not run as redis', async () => {
-    const { host, dir } = await startRedis({ host: freshHost(), port: 6379 });
+    const { host, dir } = await freshRedis();
     const own = join(dir, 'redis.conf');
     const output = await ts('setup', '--dry-run', '--address', host, '--server-config', own);
     expect(output).to.include(`create ${DROP_IN}`);

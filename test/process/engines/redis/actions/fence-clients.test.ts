@@ -1,36 +1,21 @@
 import { expect } from 'chai';
-import { Redis } from 'ioredis';
 import type { EngineServer } from '../../../../../src/engines/contract/engine.js';
 import { done } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll, connectTo } from '../redis-bed.js';
 
 describe('the clients of a fenced Redis server', () => {
-  const clients = new Set<Redis>();
   let server: RedisProcess;
   let quorate: EngineServer;
 
   beforeEach(async () => {
-    server = await startRedis({ host: freshHost(), port: 6379 });
+    server = await freshRedis();
     quorate = attach(server.id);
   });
 
-  afterEach(async () => {
-    for (const client of clients) client.disconnect();
-    clients.clear();
-    await closeAttached();
-    await stopAllRedis();
-  });
-
-  const connect = async (): Promise<Redis> => {
-    const client = new Redis({ host: server.host, port: server.port, lazyConnect: true, retryStrategy: null });
-    client.on('error', () => clients.delete(client));
-    clients.add(client);
-    await client.connect();
-    return client;
-  };
+  afterEach(closeAll);
   const fence = async (): Promise<void> => {
     done(await quorate.fence({ timeoutMs: TIMEOUT_MS }));
   };
@@ -39,7 +24,7 @@ describe('the clients of a fenced Redis server', () => {
   };
 
   it('cannot finish transactions that they began before', async () => {
-    const client = await connect();
+    const client = await connectTo(server);
     await client.call('MULTI');
     await client.call('SET', 'key', 'x');
     await fence();
@@ -49,7 +34,7 @@ describe('the clients of a fenced Redis server', () => {
   });
 
   it('can still read in a transaction', async () => {
-    const client = await connect();
+    const client = await connectTo(server);
     await client.call('MULTI');
     await client.call('GET', 'key');
     await fence();
@@ -64,7 +49,7 @@ describe('the clients of a fenced Redis server', () => {
   ];
   for (const [what, [command, ...words]] of waits) {
     it(`stop waiting for ${what} when they are disconnected`, async () => {
-      const client = await connect();
+      const client = await connectTo(server);
       await client.set('key', 'x');
       const waiting = client.call(command, ...words).then(String, (error: Error) => error.message);
       await waitFor('the client waits', async () => (await blockedClients(server)) === '1');
@@ -76,7 +61,7 @@ describe('the clients of a fenced Redis server', () => {
   }
 
   it('lose their subscriptions when they are disconnected', async () => {
-    const client = await connect();
+    const client = await connectTo(server);
     await client.subscribe('channel');
     await fence();
     await dismiss();
@@ -87,7 +72,7 @@ describe('the clients of a fenced Redis server', () => {
     await server.cli('SET', 'key', 'x');
     await fence();
     await dismiss();
-    const client = await connect();
+    const client = await connectTo(server);
     expect(await client.get('key')).to.equal('x');
     expect(await client.set('key', 'y').then(String, String)).to.include('NOREPLICAS');
   });

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, freshReplica } from '../../../../kit/servers/redis-server.js';
 import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
 import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 
 const LIMITS = { timeoutMs: TIMEOUT_MS };
 
@@ -13,16 +13,13 @@ describe('the fence of Redis', () => {
   const stubs = new Set<TcpStub>();
 
   afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
+    await closeAll();
     await Promise.all([...stubs].map((stub) => stub.close()));
     stubs.clear();
   });
 
-  const start = (...args: string[]): Promise<RedisProcess> => startRedis({ host: freshHost(), port: 6379, args });
-
   it('refuses every kind of write, serves every kind of read, and can be removed', async () => {
-    const server = await start();
+    const server = await freshRedis();
     await server.cli('SET', 'key', 'before');
     const quorate = attach(server.id);
     expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
@@ -37,7 +34,7 @@ describe('the fence of Redis', () => {
   });
 
   it('does not report a server as silent because this process was paused', async () => {
-    const quorate = attach((await start()).id);
+    const quorate = attach((await freshRedis()).id);
     await quorate.probe(TIMEOUT_MS);
     const fenced = quorate.fence({ timeoutMs: 1500 });
     await new Promise(setImmediate);
@@ -46,7 +43,7 @@ describe('the fence of Redis', () => {
   });
 
   it('is in the next report of a master, and never in that of a replica', async () => {
-    const server = await start();
+    const server = await freshRedis();
     const quorate = attach(server.id);
     const isFenced = async (): Promise<boolean | null> => answered(await quorate.probe(TIMEOUT_MS)).isFenced;
     expect(await isFenced()).to.equal(false);
@@ -61,7 +58,7 @@ describe('the fence of Redis', () => {
   });
 
   it('is different from too few replicas: then the master reports how many it has and needs', async () => {
-    const server = await start('min-replicas-to-write 3');
+    const server = await freshRedis('min-replicas-to-write 3');
     const quorate = attach(server.id);
     const short = { isFenced: false, refusal: 'few-replicas', shortage: { linked: 0, needed: 3 } };
     expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include(short);
@@ -74,12 +71,12 @@ describe('the fence of Redis', () => {
   });
 
   it('can be tested on a server that has no memory left for a write', async () => {
-    const server = await start('maxmemory 1', 'maxmemory-policy noeviction');
+    const server = await freshRedis('maxmemory 1', 'maxmemory-policy noeviction');
     expect(await attach(server.id).fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
   });
 
   it('works while writes are held back for a switchover', async () => {
-    const server = await start();
+    const server = await freshRedis();
     const quorate = attach(server.id);
     done(await quorate.hold(TIMEOUT_MS, TIMEOUT_MS));
     expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
@@ -88,7 +85,7 @@ describe('the fence of Redis', () => {
   });
 
   it('is tested without storing anything', async () => {
-    const server = await start();
+    const server = await freshRedis();
     const quorate = attach(server.id);
     const before = answered(await quorate.probe(TIMEOUT_MS)).position;
     done(await quorate.fence(LIMITS));
@@ -97,8 +94,8 @@ describe('the fence of Redis', () => {
   });
 
   it('is set on a replica without a test', async () => {
-    const master = await start();
-    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const master = await freshRedis();
+    const replica = await freshReplica(master);
     expect(await attach(replica.id).fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
     await master.cli('SET', 'key', 'x');
     await waitFor('the replica gets what its master writes', async () => (await replica.cli('GET', 'key')) === 'x');
@@ -106,7 +103,7 @@ describe('the fence of Redis', () => {
   });
 
   it('stays if the unfence is cancelled', async () => {
-    const server = await start();
+    const server = await freshRedis();
     const quorate = attach(server.id);
     done(await quorate.fence(LIMITS));
     const late = { ...LIMITS, isWanted: () => false };
@@ -115,7 +112,7 @@ describe('the fence of Redis', () => {
   });
 
   it('cannot be set while a long script runs', async () => {
-    const server = await start('lua-time-limit 20');
+    const server = await freshRedis('lua-time-limit 20');
     const quorate = attach(server.id);
     answered(await quorate.probe(TIMEOUT_MS));
     const script = server.cli('EVAL', 'redis.call("set", KEYS[1], "x") while true do end', '1', 'key').catch(String);

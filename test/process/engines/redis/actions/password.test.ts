@@ -4,20 +4,17 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { EngineServer, PasswordChange } from '../../../../../src/engines/contract/engine.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { freshRedis } from '../../../../kit/servers/redis-server.js';
+import { closeAll } from '../redis-bed.js';
 
 describe('a change of the password on a Redis server', () => {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-acl-'));
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
   after(() => rmSync(dir, { recursive: true }));
 
   async function start(args: readonly string[]) {
-    const redis = await startRedis({ host: freshHost(), port: 6379, args });
+    const redis = await freshRedis(...args);
     return { redis, server: attach(redis.id, { auth: { user: 'quorate', password: 'old' }, hasLeases: true }) };
   }
 

@@ -1,40 +1,14 @@
 import { expect } from 'chai';
-import { Redis } from 'ioredis';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { startRedis, freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { closeAll, connectTo, startPair, waitUntilLinked } from '../redis-bed.js';
 
 const WRITERS = 5;
 
 describe('a switchover between Redis servers', () => {
-  const clients = new Set<Redis>();
-
-  afterEach(async () => {
-    for (const client of clients) client.disconnect();
-    clients.clear();
-    await closeAttached();
-    await stopAllRedis();
-  });
-
-  const connectTo = async (server: RedisProcess): Promise<Redis> => {
-    const client = new Redis({ host: server.host, port: server.port, lazyConnect: true, retryStrategy: null });
-    client.on('error', () => clients.delete(client));
-    clients.add(client);
-    await client.connect();
-    return client;
-  };
-
-  const startPair = async () => {
-    const master = await startRedis({ host: freshHost(), port: 6379 });
-    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
-    const pair = { master, replica, toMaster: attach(master.id), toReplica: attach(replica.id) };
-    await waitFor('the replica is linked', async () => {
-      return answered(await pair.toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
-    });
-    return pair;
-  };
+  afterEach(closeAll);
 
   it('answers waiting writes with READONLY, loses no write, and needs no second full sync', async () => {
     const { master, replica, toMaster, toReplica } = await startPair();
@@ -54,9 +28,7 @@ describe('a switchover between Redis servers', () => {
     for (const answer of await Promise.all(waiting)) expect(answer).to.include('READONLY');
     expect(promoted?.ancestors[0]?.lineage).to.equal(held?.lineage);
     await waitFor('clients were disconnected', () => writers.every((writer) => writer.status === 'end'));
-    await waitFor('the former master is linked', async () => {
-      return answered(await toMaster.probe(TIMEOUT_MS)).upstream?.isLinked === true;
-    });
+    await waitUntilLinked(toMaster);
     expect(Number(await replica.cli('EXISTS', ...keys('acknowledged')))).to.equal(WRITERS);
     expect(Number(await replica.cli('EXISTS', ...keys('waiting')))).to.equal(0);
     expect(await infoOf(master, 'sync_full')).to.equal('1');
@@ -82,7 +54,7 @@ describe('a switchover between Redis servers', () => {
     const reader = await connectTo(replica);
     done(await toReplica.follow(master.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
     expect(await reader.ping()).to.equal('PONG');
-    const other = await startRedis({ host: freshHost(), port: 6379 });
+    const other = await freshRedis();
     done(await toReplica.follow(other.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
     await waitFor('the reader is disconnected', () => reader.status === 'end');
     expect(lost).to.equal(0);
@@ -107,7 +79,7 @@ describe('a switchover between Redis servers', () => {
   it('works with a master at an IPv6 address', async () => {
     const port = 20_000 + (process.pid % 10_000);
     const master = await startRedis({ host: '::1', port });
-    const replica = await startRedis({ host: freshHost(), port: 6379 });
+    const replica = await freshRedis();
     const toReplica = attach(replica.id);
     done(await toReplica.follow(master.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
     expect(answered(await toReplica.probe(TIMEOUT_MS)).upstream?.master).to.equal(`[::1]:${port}`);

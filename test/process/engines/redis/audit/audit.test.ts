@@ -5,20 +5,16 @@ import type { ServerReport } from '../../../../../sentinel/index.js';
 import { whyMountForbids } from '../../../../../src/engines/redis/audit/config-file.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
 import { answered } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { TIMEOUT_MS, attach, attacher, closeAttached } from '../../../../kit/servers/redis-engine.js';
+import { TIMEOUT_MS, attach, attacher } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 
 describe('the audit of a Redis server', function () {
   this.timeout(30_000);
 
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
-  const start = (...args: string[]) => startRedis({ host: freshHost(), port: 6379, args });
   const problemsOf = async ({ id }: RedisProcess) =>
     ((await attach(id, { hasLeases: true }).advise?.(TIMEOUT_MS)) ?? []).map(({ problem }) => problem).join('\n');
 
@@ -54,18 +50,18 @@ describe('the audit of a Redis server', function () {
     ['replica-read-only no', 'accepts writes as a replica'],
   ] as const) {
     it(`finds the line ${line}`, async () => {
-      expect(await problemsOf(await start(line))).to.include(problem);
+      expect(await problemsOf(await freshRedis(line))).to.include(problem);
     });
   }
 
   it('executes none of the commands that it tries', async () => {
-    const server = await start();
+    const server = await freshRedis();
     await problemsOf(server);
     expect(await server.cli('INFO', 'commandstats')).not.to.match(/replicaof|rewrite|config\|set|pause|kill/);
   });
 
   it('shows a replica as not promotable for as long as a permission is missing', async () => {
-    const server = await start('replicaof 127.0.0.1 1');
+    const server = await freshRedis('replicaof 127.0.0.1 1');
     const until = watch(server);
     await until(() => true);
     await server.cli('ACL', 'SETUSER', 'default', '-replicaof');
@@ -77,8 +73,8 @@ describe('the audit of a Redis server', function () {
 
   it('shows a replica as misconfigured while it would evict keys that a larger server keeps', async () => {
     const [replica, other] = await Promise.all([
-      start('replicaof 127.0.0.1 1', 'maxmemory 100kb', 'maxmemory-policy allkeys-lru'),
-      start(),
+      freshRedis('replicaof 127.0.0.1 1', 'maxmemory 100kb', 'maxmemory-policy allkeys-lru'),
+      freshRedis(),
     ]);
     const until = watch(replica, other);
     const { concerns, refusal } = await until(isConcerned);
@@ -89,8 +85,8 @@ describe('the audit of a Redis server', function () {
 
   it('shows a replica as misconfigured while the others could not log in to it', async () => {
     const [replica, other] = await Promise.all([
-      start('replicaof 127.0.0.1 1'),
-      start('masteruser copier', 'masterauth watchword'),
+      freshRedis('replicaof 127.0.0.1 1'),
+      freshRedis('masteruser copier', 'masterauth watchword'),
     ]);
     const until = watch(replica, other);
     const { concerns, refusal } = await until(isConcerned);
@@ -106,7 +102,7 @@ describe('the audit of a Redis server', function () {
     ['writes paused', ['CLIENT', 'PAUSE', '60000', 'WRITE']],
   ] as const) {
     it(`reports "${word}" after ${command.join(' ')}, although the old connection works`, async () => {
-      const server = await start();
+      const server = await freshRedis();
       const until = watch(server);
       await until(() => true);
       await server.cli(...command);
@@ -115,7 +111,7 @@ describe('the audit of a Redis server', function () {
   }
 
   it('reports that a rewrite of the configuration file has failed', async () => {
-    const server = await start('replicaof 127.0.0.1 1');
+    const server = await freshRedis('replicaof 127.0.0.1 1');
     renameSync(server.dir, `${server.dir}.away`);
     const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS, unfences: true });
     renameSync(`${server.dir}.away`, server.dir);
@@ -126,7 +122,7 @@ describe('the audit of a Redis server', function () {
   });
 
   it('finds a configuration file that was overwritten with another role', async () => {
-    const server = await start();
+    const server = await freshRedis();
     appendFileSync(join(server.dir, 'redis.conf'), 'replicaof 10.0.0.5 6379\n');
     expect(await problemsOf(server)).to.include('would restart in an old role');
   });

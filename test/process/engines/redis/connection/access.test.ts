@@ -3,10 +3,10 @@ import { expect } from 'chai';
 import type { RedisAuth } from '../../../../../src/engines/redis/connection/greeting.js';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { startRedis, freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { runCommand } from '../../../../kit/run-command.js';
-import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { waitUntilLinked, closeAll } from '../redis-bed.js';
 
 const PASSWORD = 'pass-word';
 const NOBODY: RedisAuth = { user: null, password: null };
@@ -15,10 +15,7 @@ const ACL_USER: RedisAuth = { user: 'quorate', password: PASSWORD };
 const ORDER = { keepsClients: false, timeoutMs: TIMEOUT_MS };
 
 describe('access to Redis', () => {
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
   const startLocked = (args: readonly string[] = []): Promise<RedisProcess> => {
     return startRedis({
@@ -48,7 +45,7 @@ describe('access to Redis', () => {
   });
 
   it('works with a password on a server that needs none', async () => {
-    const { id } = await startRedis({ host: freshHost(), port: 6379 });
+    const { id } = await freshRedis();
     answered(await attach(id, { auth: DEFAULT_USER }).probe(TIMEOUT_MS));
   });
 
@@ -56,7 +53,7 @@ describe('access to Redis', () => {
     const [first, second] = [await startLocked(), await startLocked()];
     const former = attach(first.id, { auth: DEFAULT_USER });
     done(await former.follow(second.id, ORDER));
-    await waitFor('the former master is linked', () => isLinked(former));
+    await waitUntilLinked(former);
   });
 
   it('does not change a replication password that the operator has set', async () => {
@@ -77,7 +74,7 @@ describe('access to Redis', () => {
     await first.cli('CONFIG', 'SET', 'requirepass', 'new');
     await runCommand('redis-cli', ['-h', first.host, '-a', 'new', 'CLIENT', 'KILL', 'TYPE', 'normal']);
     done(await former.follow(second.id, ORDER));
-    await waitFor('the link with the new password', () => isLinked(former));
+    await waitUntilLinked(former);
   });
 
   describe('as the documented ACL user', () => {
@@ -96,12 +93,12 @@ describe('access to Redis', () => {
       const [first, second] = [await startWithUser(), await startWithUser()];
       const [one, two] = [attach(first.id, { auth: ACL_USER }), attach(second.id, { auth: ACL_USER })];
       done(await two.follow(first.id, ORDER));
-      await waitFor('the second is linked', () => isLinked(two));
+      await waitUntilLinked(two);
       done(await one.hold(TIMEOUT_MS, TIMEOUT_MS));
       done(await one.follow(second.id, { ...ORDER, keepsClients: true }));
       done(await two.promote(PROMOTE));
       done(await one.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
-      await waitFor('the first is linked', () => isLinked(one));
+      await waitUntilLinked(one);
       done(await two.fence({ timeoutMs: TIMEOUT_MS }));
       done(await two.dismiss(TIMEOUT_MS));
       done(await two.unfence({ timeoutMs: TIMEOUT_MS }));
@@ -181,10 +178,6 @@ describe('access to Redis', () => {
     }
   });
 });
-
-async function isLinked(server: ReturnType<typeof attach>): Promise<boolean> {
-  return answered(await server.probe(TIMEOUT_MS)).upstream?.isLinked === true;
-}
 
 /** The rules in the reference page, with the password of this test. */
 async function documentedRules(): Promise<string> {

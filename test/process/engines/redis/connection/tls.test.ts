@@ -8,9 +8,10 @@ import { systemTimers } from '../../../../../src/platform/timers.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { makeCertificates, type Certificates } from '../../../../kit/certificates.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
-import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { startRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { attach, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { waitUntilLinked, closeAll } from '../redis-bed.js';
+import { serverId } from '../../../../../sentinel/index.js';
 
 describe('Redis over TLS', () => {
   const hosts = [freshHost(), freshHost(), freshHost()] as const;
@@ -21,10 +22,7 @@ describe('Redis over TLS', () => {
     certificates = await makeCertificates(hosts.slice(0, 2));
     tls = { ca: certificates.ca, cert: certificates.cert, key: certificates.key, rejectUnauthorized: true };
   });
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
   after(() => certificates.remove());
 
   const startTls = (host: string, replicaOf?: RedisProcess): Promise<RedisProcess> => {
@@ -85,9 +83,7 @@ describe('Redis over TLS', () => {
     const replica = await startTls(hosts[1], master);
     const toMaster = attach(master.id, { tls });
     const toReplica = attach(replica.id, { tls });
-    await waitFor('the replica is linked', async () => {
-      return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
-    });
+    await waitUntilLinked(toReplica);
     done(await toReplica.promote(PROMOTE));
     done(await toMaster.follow(replica.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
     expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
@@ -133,10 +129,6 @@ describe('Redis over TLS', () => {
   });
 
   it('refuses an unreadable certificate before it starts anything', () => {
-    expect(() => attach(serverOf(hosts[0]), { tls: { ...tls, cert: 'no PEM' } })).to.throw(AppError);
+    expect(() => attach(serverId(`${hosts[0]}:6379`), { tls: { ...tls, cert: 'no PEM' } })).to.throw(AppError);
   });
 });
-
-function serverOf(host: string) {
-  return `${host}:6379` as RedisProcess['id'];
-}

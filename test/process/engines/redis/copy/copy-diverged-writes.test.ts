@@ -1,43 +1,27 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import { done } from '../../../../kit/contract/engine-contract.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 import {
   copyInto,
   positionOf,
   waitForEqual,
   waitForLink,
+  keysIn,
   type Copied,
 } from '../../../../kit/servers/diverged-writes.js';
+import { closeAll } from '../redis-bed.js';
 
 /** Two servers with a common lineage. `replica` was promoted, and `master` does not know that. */
 async function fork(lines: readonly string[] = []): Promise<{ master: RedisProcess; replica: RedisProcess }> {
-  const master = await startRedis({ host: freshHost(), port: 6379, args: lines });
+  const master = await freshRedis(...lines);
   await master.cli('SET', 'before', 'the fork');
-  const replica = await startRedis({ host: freshHost(), port: 6379, args: lines, replicaOf: master });
+  const replica = await freshReplica(master, ...lines);
   await waitForEqual(master, replica);
   done(await attach(replica.id).promote(PROMOTE));
   return { master, replica };
-}
-
-/** The keys that a spare server finds in this RDB file. */
-async function keysIn(files: Copied): Promise<readonly string[]> {
-  const dir = await mkdtemp(join(tmpdir(), 'quorate-spare-'));
-  try {
-    await writeFile(join(dir, 'dump.rdb'), files.get('dump.rdb') ?? Buffer.alloc(0));
-    const spare = await startRedis({ host: freshHost(), port: 6379, dir });
-    const keys = (await spare.cli('KEYS', '*')).split('\n').toSorted();
-    await spare.stop();
-    return keys;
-  } finally {
-    await rm(dir, { recursive: true, force: true });
-  }
 }
 
 describe('copying diverged writes from Redis', () => {
@@ -45,10 +29,7 @@ describe('copying diverged writes from Redis', () => {
   beforeEach(() => {
     files = new Map();
   });
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
   it('copies the commands after the fork, which the new master can execute', async () => {
     const { master, replica } = await fork();
@@ -68,10 +49,10 @@ describe('copying diverged writes from Redis', () => {
   });
 
   it('copies the commands after a fork that is older than the lineages that the server names', async () => {
-    const master = await startRedis({ host: freshHost(), port: 6379 });
-    const first = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
-    const second = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
-    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const master = await freshRedis();
+    const first = await freshReplica(master);
+    const second = await freshReplica(master);
+    const replica = await freshReplica(master);
     await waitForEqual(master, replica);
     done(await attach(replica.id).promote(PROMOTE));
     await master.cli('SET', 'before', 'the other fork');
@@ -97,7 +78,7 @@ describe('copying diverged writes from Redis', () => {
     expect([...files]).to.deep.equal([]);
     const result = await copyInto(files, attach(master.id), { reference });
     expect(result).to.have.nested.property('found.fork.bytes').that.is.above(200_000);
-    expect(await keysIn(files)).to.deep.equal(['before', 'large']);
+    expect(await keysIn(files.get('dump.rdb'))).to.deep.equal(['before', 'large']);
   });
 
   it('waits while another monitor copies all data', async () => {
@@ -122,7 +103,7 @@ describe('copying diverged writes from Redis', () => {
   it('copies nothing if only pings came after the fork', async () => {
     const { master, replica } = await fork();
     await master.cli('CONFIG', 'SET', 'repl-ping-replica-period', '1');
-    const second = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const second = await freshReplica(master);
     await waitForLink(second);
     const reference = await positionOf(attach(replica.id));
     const forkOffset = reference.ancestors[0]?.forkOffset ?? 0;
@@ -135,7 +116,7 @@ describe('copying diverged writes from Redis', () => {
   });
 
   it('copies nothing from an empty server', async () => {
-    const empty = await startRedis({ host: freshHost(), port: 6379 });
+    const empty = await freshRedis();
     expect(await copyInto(files, attach(empty.id))).to.deep.include({ kind: 'nothing', why: 'it holds no keys' });
   });
 
@@ -149,7 +130,7 @@ describe('copying diverged writes from Redis', () => {
     expect(result).to.have.nested.property('found.fork', null);
     expect(result).to.have.nested.property('found.remarks').that.deep.equals([]);
     expect(files.get('appendonly.tail')?.toString()).to.contain('after');
-    expect(await keysIn(files)).to.deep.equal(['after', 'before']);
+    expect(await keysIn(files.get('dump.rdb'))).to.deep.equal(['after', 'before']);
   });
 
   it('copies the data without the append-only file if that is on another host, and reports that', async () => {
@@ -161,7 +142,7 @@ describe('copying diverged writes from Redis', () => {
 
   it('copies the writes that only a replica got from its dead master, and leaves it as a fenced master', async () => {
     const { master, replica } = await fork();
-    const last = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const last = await freshReplica(master);
     await waitForLink(last);
     await master.cli('SET', 'after', 'the fork');
     await waitForEqual(master, last);
@@ -176,12 +157,12 @@ describe('copying diverged writes from Redis', () => {
   it('reads length-prefixed data', async () => {
     const { master } = await fork(['repl-diskless-sync no']);
     expect(await copyInto(files, attach(master.id))).to.deep.include({ kind: 'copied' });
-    expect(await keysIn(files)).to.deep.equal(['before']);
+    expect(await keysIn(files.get('dump.rdb'))).to.deep.equal(['before']);
   });
 
   it('reports its progress about once a second', async () => {
     const slow = ['rdb-key-save-delay 1000', 'enable-debug-command yes', 'rdbcompression no'];
-    const master = await startRedis({ host: freshHost(), port: 6379, args: slow });
+    const master = await freshRedis(...slow);
     await master.cli('DEBUG', 'POPULATE', '3500', 'key', '2000');
     const told: (number | null)[] = [];
     const result = await copyInto(files, attach(master.id), { onProgress: (percent) => told.push(percent) });
@@ -197,7 +178,7 @@ describe('copying diverged writes from Redis', () => {
   });
 
   it('gives the reason if no process listens', async () => {
-    const server = await startRedis({ host: freshHost(), port: 6379 });
+    const server = await freshRedis();
     await server.kill('SIGKILL');
     const result = await copyInto(files, attach(server.id));
     expect(result).to.deep.equal({ kind: 'failed', reason: 'is not listening (ECONNREFUSED)' });

@@ -1,19 +1,19 @@
 import { expect } from 'chai';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { copyInto, positionOf, waitForEqual, type Copied } from '../../../../kit/servers/diverged-writes.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { attach, closeAttached, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { attach, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
+import { closeAll } from '../redis-bed.js';
 
 const KEYS = 2000;
 const FENCED = ['min-replicas-to-write 1000000', 'repl-diskless-sync-delay 2147483647'];
 
 /** A master with keys that have expired, but that it does not remove until `expire` or a restart. */
 async function withExpiredKeys(...lines: readonly string[]) {
-  const master = await startRedis({ host: freshHost(), port: 6379, args: ['enable-debug-command yes', ...lines] });
+  const master = await freshRedis('enable-debug-command yes', ...lines);
   await master.cli('CONFIG', 'SET', 'min-replicas-to-write', '0', 'repl-diskless-sync-delay', '0');
-  const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+  const replica = await freshReplica(master);
   await waitForEqual(master, replica);
   await master.cli('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
   await master.cli('MSET', 'kept', 'x', 'deleted', 'x');
@@ -37,10 +37,7 @@ async function expire(master: RedisProcess): Promise<void> {
 describe('the keys that a former master removes itself', () => {
   let files: Copied;
   beforeEach(() => void (files = new Map()));
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
   it('are left out after its fence, while the deletion of a client is saved', async () => {
     const { master, toMaster, probe, reference } = await withExpiredKeys();
@@ -103,7 +100,7 @@ describe('the keys that a former master removes itself', () => {
     await master.restart();
     const toMaster = attach(master.id, { hasLeases: true });
     const restarted = await positionOf(toMaster);
-    const withholding = await startRedis({ host: freshHost(), port: 6379, args: FENCED });
+    const withholding = await freshRedis(...FENCED);
     done(await toMaster.follow(withholding.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
     expect(await positionOf(toMaster)).to.deep.equal(restarted);
     expect(await positionOf(attach(master.id, { hasLeases: true })), 'for another monitor').to.deep.equal(restarted);

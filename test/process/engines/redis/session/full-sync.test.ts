@@ -2,23 +2,19 @@ import { connect } from 'node:net';
 import { expect } from 'chai';
 import { serverId } from '../../../../../sentinel/index.js';
 import { pause, systemTimers as timers } from '../../../../../src/platform/timers.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { copyInto } from '../../../../kit/servers/diverged-writes.js';
-import { TIMEOUT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
+import { TIMEOUT_MS, attach } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 
 const FOR_EVER = '2147483647';
 const OPEN = { timeoutMs: TIMEOUT_MS };
 
 describe('full syncs of a Redis server in a group with leases', () => {
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
-  const start = (...args: string[]) => startRedis({ host: freshHost(), port: 6379, args });
-  const startFenced = () => start('min-replicas-to-write 1000000', 'repl-diskless-sync-delay 5');
+  const startFenced = () => freshRedis('min-replicas-to-write 1000000', 'repl-diskless-sync-delay 5');
   const led = ({ id }: RedisProcess) => attach(id, { hasLeases: true });
   const delayOf = async (server: RedisProcess) =>
     (await server.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).split('\n')[1];
@@ -36,7 +32,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
   });
 
   it('are served by a replica once it is linked, and by a successor immediately, but not by its next process', async () => {
-    const [master, server] = await Promise.all([start(), start()]);
+    const [master, server] = await Promise.all([freshRedis(), freshRedis()]);
     const toServer = led(server);
     await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
     expect(await delayOf(server)).to.equal(FOR_EVER);
@@ -50,7 +46,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
   describe('on a replica that looks the same at every probe', () => {
     const isLinked = async (server: RedisProcess) => (await server.cli('INFO')).includes('master_link_status:up');
     async function startReplica() {
-      const [master, server] = await Promise.all([start(), start()]);
+      const [master, server] = await Promise.all([freshRedis(), freshRedis()]);
       const toServer = led(server);
       const probeUntil = (what: string, isMet: () => Promise<boolean>) =>
         waitFor(what, async () => (await toServer.probe(TIMEOUT_MS)) && isMet(), 10_000);
@@ -72,30 +68,30 @@ describe('full syncs of a Redis server in a group with leases', () => {
     it('are served to a waiting client, even if another program has withheld them', async () => {
       const { server, probeUntil } = await startReplica();
       await server.cli('CONFIG', 'SET', 'repl-diskless-sync-delay', FOR_EVER);
-      const client = await start(`replicaof ${server.id.replace(':', ' ')}`);
+      const client = await freshRedis(`replicaof ${server.id.replace(':', ' ')}`);
       await probeUntil('a full sync', () => isLinked(client));
     });
   });
 
   it('are not served to a waiting client by a fenced master or by a replica without a link', async () => {
     const delay = `repl-diskless-sync-delay ${FOR_EVER}`;
-    const server = await start('min-replicas-to-write 1000000', delay);
+    const server = await freshRedis('min-replicas-to-write 1000000', delay);
     const toServer = led(server);
-    await start(`replicaof ${server.id.replace(':', ' ')}`);
+    await freshRedis(`replicaof ${server.id.replace(':', ' ')}`);
     await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
     const delayAfterProbes = async () => {
       for (const _ of [1, 2, 3]) await toServer.probe(TIMEOUT_MS);
       return delayOf(server);
     };
     expect(await delayAfterProbes()).to.equal(FOR_EVER);
-    await toServer.follow((await start(delay)).id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
+    await toServer.follow((await freshRedis(delay)).id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
     expect(await delayAfterProbes()).to.equal(FOR_EVER);
   });
 
   it('are withheld from an unknown address while it may be that of a member that is ahead', async () => {
-    const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
+    const server = await freshRedis(`repl-diskless-sync-delay ${FOR_EVER}`);
     const toServer = led(server);
-    await start(`replicaof ${server.id.replace(':', ' ')}`);
+    await freshRedis(`replicaof ${server.id.replace(':', ' ')}`);
     await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
     const lineage = /master_replid:(\w+)/.exec(await server.cli('INFO'))?.[1] ?? null;
     const delayUnder = async (unknownWaitMs: number) => {
@@ -139,9 +135,9 @@ describe('full syncs of a Redis server in a group with leases', () => {
 
     it('are served to another replica alone', async function () {
       this.timeout(120_000);
-      const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
+      const server = await freshRedis(`repl-diskless-sync-delay ${FOR_EVER}`);
       const toServer = led(server);
-      const replica = await start(`replicaof ${server.id.replace(':', ' ')}`);
+      const replica = await freshRedis(`replicaof ${server.id.replace(':', ' ')}`);
       await waitFor('a waiting client', async () => (await server.cli('INFO')).includes('state=wait_bgsave'));
       const lineage = /master_replid:(\w+)/.exec(await server.cli('INFO'))?.[1] ?? null;
       const rule = { lineage, withheldFrom: [AHEAD], servedTo: [replica.id], unknownWaitMs: 0 };
@@ -156,7 +152,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
     });
 
     it('are served to lost and found alone, after a save that is in progress', async () => {
-      const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`, 'rdb-key-save-delay 500000');
+      const server = await freshRedis(`repl-diskless-sync-delay ${FOR_EVER}`, 'rdb-key-save-delay 500000');
       await server.cli('SET', 'k', 'v');
       await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '1000000');
       await server.cli('BGSAVE');

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { answered } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
+import { startRedis, freshRedis } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 
 /** The server needs a millisecond for each key that it loads, and answers requests at the same time. */
 const SLOW_LOADING = [
@@ -14,10 +15,7 @@ const SLOW_LOADING = [
 ];
 
 describe('a Redis server that loads its data', () => {
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
   it('is reported as loading after a restart, and then as ready', async () => {
     const host = freshHost();
@@ -32,7 +30,7 @@ describe('a Redis server that loads its data', () => {
   });
 
   it('is reported with its append-only file and its data as soon as it has loaded them', async () => {
-    const server = await startRedis({ host: freshHost(), port: 6379, args: [...SLOW_LOADING, 'appendonly yes'] });
+    const server = await freshRedis(...SLOW_LOADING, 'appendonly yes');
     await server.cli('EVAL', "for n = 1, 1500 do redis.call('SET', n, string.rep('x', 100)) end", '0');
     await server.cli('BGREWRITEAOF');
     await waitFor('the rewrite', async () => /aof_rewrite_in_progress:0/.test(String(await server.cli('INFO'))));
@@ -46,13 +44,9 @@ describe('a Redis server that loads its data', () => {
   });
 
   it('is reported as syncing, not as loading, while a replica loads its first sync', async () => {
-    const master = await startRedis({ host: freshHost(), port: 6379, args: ['enable-debug-command yes'] });
+    const master = await freshRedis('enable-debug-command yes');
     await master.cli('DEBUG', 'POPULATE', '1500', 'key', '100');
-    const replica = await startRedis({
-      host: freshHost(),
-      port: 6379,
-      args: [...SLOW_LOADING, 'repl-diskless-load swapdb'],
-    });
+    const replica = await freshRedis(...SLOW_LOADING, 'repl-diskless-load swapdb');
     const quorate = attach(replica.id);
     await quorate.follow(master.id, { keepsClients: false, timeoutMs: TIMEOUT_MS });
     await waitFor('it is syncing', async () => answered(await quorate.probe(TIMEOUT_MS)).upstream?.isSyncing === true);

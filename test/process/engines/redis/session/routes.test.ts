@@ -5,9 +5,10 @@ import { makeCertificates } from '../../../../kit/certificates.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { waitForEqual, waitForLink } from '../../../../kit/servers/diverged-writes.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
-import { attacher, closeAttached, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { attacher, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { startRedis, freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
+import { closeAll } from '../redis-bed.js';
 
 const FOLLOW = { keepsClients: true, timeoutMs: TIMEOUT_MS };
 
@@ -23,10 +24,7 @@ describe('the master that a Redis replica follows', () => {
       for (const server of servers) await server.probe(TIMEOUT_MS);
   }
 
-  afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
-  });
+  afterEach(closeAll);
 
   it('is recognized by its TLS port, which is also used after a failover', async () => {
     const hosts = [freshHost(), freshHost()] as const;
@@ -84,7 +82,7 @@ describe('the master that a Redis replica follows', () => {
 
   it('is not a foreign server, however well that link works', async () => {
     const { master, replica, toMaster, toReplica } = await withSecondNetwork();
-    const foreign = await startRedis({ host: freshHost(), port: 6379 });
+    const foreign = await freshRedis();
     await replica.cli('REPLICAOF', foreign.host, '6379');
     await waitForLink(replica);
     await pass(1, toMaster, toReplica);
@@ -94,10 +92,10 @@ describe('the master that a Redis replica follows', () => {
   });
 
   it('is reached through another member again if the correction of that fails', async () => {
-    const master = await startRedis({ host: freshHost(), port: 6379 });
-    const middle = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
+    const master = await freshRedis();
+    const middle = await freshReplica(master);
     await waitForLink(middle);
-    const last = await startRedis({ host: freshHost(), port: 6379, replicaOf: middle });
+    const last = await freshReplica(middle);
     await waitForLink(last);
     const attach = attacher({ hasLeases: true, timers });
     const [toMaster, toMiddle, toLast] = [attach(master.id), attach(middle.id), attach(last.id)];

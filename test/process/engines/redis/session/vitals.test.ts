@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { answered } from '../../../../kit/contract/engine-contract.js';
 import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
-import { freshHost } from '../../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
+import { freshRedis } from '../../../../kit/servers/redis-server.js';
 import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
 import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 
 /** As in Redis 6.2: a replica answers PING normally, whatever the state of its disk. */
 const REPLICA_INFO = bulk(
@@ -73,14 +73,13 @@ describe('the memory of a Redis master', () => {
   let stub: TcpStub | undefined;
 
   afterEach(async () => {
-    await closeAttached();
-    await stopAllRedis();
+    await closeAll();
     await stub?.close();
   });
 
   for (const policy of ['noeviction', 'volatile-lru', 'allkeys-lru']) {
     it(`is full if no key may be evicted, as the next write shows: ${policy}`, async () => {
-      const server = await startRedis({ host: freshHost(), port: 6379, args: [`maxmemory-policy ${policy}`] });
+      const server = await freshRedis(`maxmemory-policy ${policy}`);
       await server.cli('SET', 'key', 'value');
       await server.cli('CONFIG', 'SET', 'maxmemory', '1');
       expect(await server.cli('SET', 'key', 'value')).to.match(/^OOM/);
