@@ -1,6 +1,6 @@
 // Runs the programs in bin/ and captures their output.
 
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { ROOT } from '../../../tools/root.js';
@@ -19,6 +19,23 @@ export async function ts(...args: string[]): Promise<{ code: number; stdout: str
   };
   const code = await runTs(args, io);
   return { code, stdout, stderr };
+}
+
+/** Runs `ts` as a process. The first time that it prints the text of a request, that request's function is called. */
+export async function tsWithOperator(
+  args: readonly string[],
+  requests: Readonly<Record<string, (child: ChildProcess) => unknown>>,
+): Promise<{ code: number | null; output: string }> {
+  const child = spawn(join(ROOT, 'bin/ts'), args);
+  const pending = new Map(Object.entries(requests));
+  let output = '';
+  const read = (bytes: Buffer): void => {
+    output += String(bytes);
+    for (const [text, act] of pending) if (output.includes(text) && pending.delete(text)) act(child);
+  };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
+  await once(child, 'close');
+  return { code: child.exitCode, output };
 }
 
 /** Runs a program of bin/ until it ends. */

@@ -140,6 +140,13 @@ export class Site {
     return ts('--monitor', this.address(n), ...args);
   }
 
+  /** Throws unless the command succeeds. @returns its output */
+  async run(n: number, ...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.ts(n, ...args);
+    if (code !== 0) throw new Error(`ts ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
+    return stdout;
+  }
+
   /** Polls until monitor `seenBy` shows the wanted state. A timeout error includes the last state seen. */
   async waitFor(what: string, seenBy: number, isWanted: (group: GroupDocument) => boolean): Promise<void> {
     let shown = 'nothing';
@@ -184,11 +191,7 @@ export class Site {
     for (const server of this.#servers.values()) await (server.isAlive() ? server.kill('SIGCONT') : server.restart());
     for (const monitor of this.#monitors.values()) await monitor.restart();
     await this.settle();
-    await waitFor('a switchover to host 1', async () => {
-      const { code, stderr } = await this.ts(1, 'add', 'server', ...this.addresses);
-      if (code !== 0) throw new Error(stderr);
-      return true;
-    });
+    await waitFor('a switchover to host 1', () => this.run(1, 'add', 'server', ...this.addresses).then(() => true));
     for (const n of this.#monitors.keys()) await this.waitForMaster(1, n);
     await this.settle();
   }

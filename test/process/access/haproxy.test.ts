@@ -43,16 +43,7 @@ describe('HAProxy with the file that ts prints', () => {
   });
 
   async function startHaproxy(): Promise<ProcessHandle> {
-    const { code, stdout, stderr } = await site.ts(
-      1,
-      'print',
-      'haproxy',
-      '--bind',
-      BALANCER,
-      '--config',
-      site.writeConfig(1),
-    );
-    expect(code, stderr).to.equal(0);
+    const stdout = await site.run(1, 'print', 'haproxy', '--bind', BALANCER, '--config', site.writeConfig(1));
     const file = join(site.dir, 'haproxy.cfg');
     // On a busy machine a monitor may need more than 3 s to restart.
     writeFileSync(file, stdout.replace('fall 6', 'fall 60'));
@@ -99,8 +90,7 @@ describe('HAProxy with the file that ts prints', () => {
   it('follows a switchover and a failover, and never sees two masters', async () => {
     const masters = new MasterWatch(site.addresses);
     await client.set('before', 'the move');
-    const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
-    expect(moved.code, moved.stderr).to.equal(0);
+    await site.run(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
     await client.set('after', 'the move');
     await waitForMaster(2);
     await site.settle();

@@ -6,7 +6,6 @@ import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { parse, stringify } from 'yaml';
-import type { ConfigDocument } from '../../../src/api/config.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
@@ -25,13 +24,6 @@ describe('a running cluster', function () {
   const fileOf = (n: number): string => join(site.dir, `quorate-${n}.yaml`);
   const get = async <T>(n: number, path: string) =>
     (await (await fetch(`http://${site.address(n)}:8379/api/v1/${path}`)).json()) as T;
-  const configOf = (n: number) => get<ConfigDocument>(n, 'config');
-
-  async function run(n: number, ...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await site.ts(n, ...args);
-    expect(code, `${args.join(' ')}: ${stdout}${stderr}`).to.equal(0);
-    return stdout;
-  }
 
   /** Changes the file of host n, and waits until its monitor has reloaded it. */
   async function reload(n: number, edit: (file: { groups: object[] }) => object): Promise<void> {
@@ -51,7 +43,7 @@ describe('a running cluster', function () {
     await site.startMonitors({ monitor: { password: PASSWORD }, group: { down_after: '5s' } });
     await site.settle();
     const isFormed = async (n: number) => {
-      const { revision, hosts } = await configOf(n);
+      const { revision, hosts } = await site.configuration(n);
       return revision === 1 && hosts.every(({ is_live }) => is_live);
     };
     for (const n of HOSTS) await waitFor('revision 1', () => isFormed(n), WAIT_MS);
@@ -63,13 +55,13 @@ describe('a running cluster', function () {
 
   it('gives a new replica_timeout to the master without a failed write', async () => {
     const failures = await failedWritesDuring(site.server(1), async () => {
-      await run(2, 'config', 'set', 'replica_timeout', '7s');
+      await site.run(2, 'config', 'set', 'replica_timeout', '7s');
       await waitFor('the new limit', async () =>
         (await site.server(1).cli('CONFIG', 'GET', 'min-replicas-max-lag')).endsWith('\n7'),
       );
     });
     expect(failures).to.deep.equal([]);
-    await run(3, 'config', 'rollback', '1');
+    await site.run(3, 'config', 'rollback', '1');
   });
 
   describe('for a Sentinel client', () => {
@@ -136,7 +128,7 @@ describe('a running cluster', function () {
     const awaitKinds = (...kinds: string[]) =>
       waitFor(
         `the findings "${kinds.join()}" on host 3`,
-        async () => (await configOf(1)).hosts[2]?.findings.map(({ kind }) => kind).join() === kinds.join(),
+        async () => (await site.configuration(1)).hosts[2]?.findings.map(({ kind }) => kind).join() === kinds.join(),
         WAIT_MS,
       );
 
@@ -150,13 +142,13 @@ describe('a running cluster', function () {
       for (const n of [1, 2]) await reload(n, (file) => ({ ...file, notifications: receivers() }));
       const refused = await site.ts(1, 'config', 'apply', fileOf(1));
       expect(refused.stderr).to.match(/m3 .*: notifications\.pager\.url: is missing.* systemctl reload quorated/);
-      expect(await run(1, 'config', 'apply', fileOf(1), '--force')).to.match(/On m3 .* cannot be sent to chat/);
+      expect(await site.run(1, 'config', 'apply', fileOf(1), '--force')).to.match(/On m3 .* cannot be sent to chat/);
       await reload(3, (file) => ({ ...file, notifications: receivers().toReversed() }));
       await awaitKinds();
     });
 
     it('sends to each one, with the secret of the entry of the same name', async () => {
-      await run(3, 'check', 'notifications');
+      await site.run(3, 'check', 'notifications');
       expect(arrived.filter((line) => line.includes(' test'))).to.have.members([
         '/pager-token test signed',
         '/chat-token test',
@@ -167,7 +159,7 @@ describe('a running cluster', function () {
     });
 
     it('shares no URL, path or command', async () => {
-      const document = await configOf(2);
+      const document = await site.configuration(2);
       expect(document.configuration.notifications).to.deep.equal([
         { name: 'pager', type: 'webhook', events: ['request'] },
         { name: 'chat', type: 'webhook', events: ['request'] },
@@ -194,14 +186,14 @@ describe('a running cluster', function () {
         const { channels } = await get<{ channels: { channel: string }[] }>(n, 'groups/telemetry/notifications');
         return channels.map(({ channel }) => channel);
       };
-      const { revision } = await configOf(1);
-      await run(2, 'config', 'set', 'notifications.chat.events', '[master-changed]');
+      const { revision } = await site.configuration(1);
+      await site.run(2, 'config', 'set', 'notifications.chat.events', '[master-changed]');
       await awaitKinds('file-outdated');
-      await run(3, 'config', 'unset', 'notifications.pager');
+      await site.run(3, 'config', 'unset', 'notifications.pager');
       for (const n of HOSTS) expect(await namesOn(n)).to.deep.equal(['chat', 'hook']);
-      await run(1, 'failover');
+      await site.run(1, 'failover');
       await awaitArrival('/chat-token master-changed');
-      await run(1, 'config', 'rollback', String(revision));
+      await site.run(1, 'config', 'rollback', String(revision));
       for (const n of HOSTS) expect(await namesOn(n)).to.have.members(['pager', 'chat', 'hook']);
       await awaitKinds();
     });
@@ -212,13 +204,13 @@ describe('a running cluster', function () {
       waitFor(wanted, async () => (await get<Partial<GroupDocument>>(n, 'groups/web')).state === wanted, WAIT_MS);
 
     it('adds it, changes its settings, and keeps it in a rollback', async () => {
-      const rollback = ['config', 'rollback', String((await configOf(1)).revision), '--dry-run'];
+      const rollback = ['config', 'rollback', String((await site.configuration(1)).revision), '--dry-run'];
       const servers = site.addresses.map((address) => `${address}:8379`).join(',');
-      await run(1, 'add', 'group', 'web', '--engine', 'http', '--servers', servers, '--set', 'http.path=/missing');
+      await site.run(1, 'add', 'group', 'web', '--engine', 'http', '--servers', servers, '--set', 'http.path=/missing');
       await awaitState(2, 'no-writes');
-      await run(3, 'config', 'set', 'http.path', '/healthz', '--group', 'web');
-      expect(await run(2, ...rollback)).not.to.include('groups.web');
-      expect(await run(2, ...rollback, '--prune', '--force')).to.include('- groups.web');
+      await site.run(3, 'config', 'set', 'http.path', '/healthz', '--group', 'web');
+      expect(await site.run(2, ...rollback)).not.to.include('groups.web');
+      expect(await site.run(2, ...rollback, '--prune', '--force')).to.include('- groups.web');
       for (const n of HOSTS) await awaitState(n, 'ok');
     });
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { ROOT } from '../../../tools/root.js';
-import { Fleet } from '../../kit/fleet/fleet.js';
+import { Fleet, explainFailures } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const WAIT_MS = 30_000;
@@ -25,9 +25,7 @@ describe('the arbiter of an application group', function () {
     for (const n of [1, 2]) await fleet.run(n, 'jobs', '--', 'sleep', '600');
     await fleet.settle('jobs');
   });
-  afterEach(function () {
-    fleet.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(() => fleet.close());
 
   const findings = async (): Promise<string> => await fleet.get(1, '/api/v1/status');

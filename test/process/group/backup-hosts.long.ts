@@ -20,23 +20,17 @@ describe('a Redis backup that an arbiter has taken', function () {
     await former.settle();
     await former.redis(1, 'SET', 'key', 'saved');
     await waitFor('replication', async () => (await former.redis(2, 'GET', 'key')) === 'saved');
-    expect(await succeedOn(former, 'backup', '--verify'))
+    expect(await former.run(1, 'backup', '--verify'))
       .to.contain(`on ${former.address(3)}`)
       .and.to.contain('1 key');
 
     await fresh.start();
     for (const n of [1, 2, 3]) await fresh.redis(n, 'CONFIG', 'SET', 'appendonly', 'yes');
     cpSync(join(former.dataDir(3), 'backups', GROUP), join(fresh.dataDir(2), 'backups', GROUP), { recursive: true });
-    await succeedOn(fresh, 'restore', 'latest', '--settings', '--yes');
+    await fresh.run(1, 'restore', 'latest', '--settings', '--yes');
     await fresh.settle();
     for (const n of [1, 2, 3]) expect(await fresh.redis(n, 'GET', 'key')).to.equal('saved');
     const configuration = JSON.stringify((await fresh.configuration(1)).configuration);
     expect(configuration).to.contain('"keep":11').and.not.to.contain(former.address(3));
   });
 });
-
-async function succeedOn(bed: Bed, ...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await bed.ts(1, ...args);
-  expect(code, stdout + stderr).to.equal(0);
-  return stdout;
-}

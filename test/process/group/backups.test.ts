@@ -19,11 +19,7 @@ describe('the backups of a Redis group', function () {
   beforeEach(() => bed.settle());
   after(() => bed.close());
 
-  async function ts(...args: string[]): Promise<string> {
-    const { code, stdout, stderr } = await bed.ts(1, ...args);
-    expect(code, stdout + stderr).to.equal(0);
-    return stdout;
-  }
+  const ts = (...args: string[]) => bed.run(1, ...args);
   const master = async () => bed.addresses.indexOf((await bed.document(1)).master ?? '') + 1;
   const set = async (value: string) => {
     await waitFor('a write', async () => (await bed.redis(await master(), 'SET', 'key', value)) === 'OK');
@@ -181,7 +177,6 @@ describe('a group without backup settings @long', function () {
   before(async () => {
     bed = new Bed();
     await bed.start();
-    await bed.settle();
   });
   after(() => bed.close());
 

@@ -7,6 +7,7 @@ import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { keysIn } from '../../kit/servers/diverged-writes.js';
+import { successorOf } from '../../kit/process/successor.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
@@ -47,16 +48,11 @@ describe('a returning master with writes that no other server has', function () 
     const pairs = Array.from({ length: LONELY_KEYS }, (_, n) => [`lonely:${n + 1}`, String(n + 1)]);
     expect(await master.cli('MSET', ...pairs.flat())).to.equal('OK');
     await master.kill('SIGKILL');
-    await site.waitFor(
-      'another master',
-      2,
-      ({ master: name, phase }) => phase === 'stable' && name !== site.address(1),
-    );
+    await successorOf(site, 1, [2]);
   }
 
   async function lost(): Promise<readonly (Manifest & { readonly monitor: string })[]> {
-    const { code, stdout } = await site.ts(3, 'lost', 'list', '--json');
-    expect(code).to.equal(0);
+    const stdout = await site.run(3, 'lost', 'list', '--json');
     return (JSON.parse(stdout) as { lost: (Manifest & { monitor: string })[] }).lost;
   }
 
@@ -105,11 +101,10 @@ describe('a returning master with writes that no other server has', function () 
 
   it('causes no copy after a switchover, or if it comes back empty @long', async () => {
     await start();
-    const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
-    expect(moved.code, moved.stderr).to.equal(0);
+    await site.run(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
     await site.settle();
     await site.server(2).kill('SIGKILL');
-    await site.waitFor('another master', 1, ({ master, phase }) => phase === 'stable' && master !== site.address(2));
+    await successorOf(site, 2, [1]);
     rmSync(join(site.server(2).dir, 'appendonlydir'), { recursive: true });
     await site.server(2).restart();
     await site.settle();
@@ -127,7 +122,7 @@ describe('a returning master with writes that no other server has', function () 
       await waitFor('a write', async () => (await site.server(dying).cli('SET', `before:${crash}`, 'x')) === 'OK');
       expect(await site.server(dying).cli('WAIT', '2', '5000')).to.equal('2');
       await site.server(dying).restart();
-      await site.waitFor('another master', 2, ({ master: name, phase }) => phase === 'stable' && name !== master);
+      await successorOf(site, dying, [2]);
       await site.settle();
     }
     expect(await lost()).to.deep.equal([]);
@@ -162,8 +157,7 @@ describe('a returning master with writes that no other server has', function () 
       const unconfirmed = await site.ts(1, 'lost', 'discard', site.address(1));
       expect(unconfirmed).to.include({ code: 64 });
       expect(await site.status(1, 3)).to.equal('diverged writes not saved');
-      const forgotten = await site.ts(1, 'lost', 'discard', site.address(1), '--yes');
-      expect(forgotten.code, forgotten.stderr).to.equal(0);
+      await site.run(1, 'lost', 'discard', site.address(1), '--yes');
       await site.settle();
       expect(await lost()).to.deep.equal([]);
       expect(site.log(1)).to.contain('diverged-writes-discarded');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { Fleet, HOSTS, explainFailures } from '../../kit/fleet/fleet.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 import { suggestedCommands } from '../../kit/suggested-commands.js';
@@ -23,9 +23,7 @@ describe('a cluster of two led groups and a watched one', () => {
     ]);
     for (const group of ['telemetry', 'web']) await fleet.settle(group);
   });
-  afterEach(function () {
-    fleet?.explain(this.currentTest);
-  });
+  explainFailures(() => fleet);
   after(async () => {
     await fleet.close();
     await stopAllRedis();

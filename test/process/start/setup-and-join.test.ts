@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -8,15 +7,9 @@ import { connect } from 'node:tls';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { createKey } from '../../../src/cli/commands/setup/authority.js';
-import { ROOT } from '../../../tools/root.js';
-import { ts } from '../../kit/process/programs.js';
+import { ts, tsWithOperator } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
-
-interface Result {
-  readonly code: number | null;
-  readonly output: string;
-}
 
 describe('a cluster that is made with ts setup and ts join', function () {
   this.timeout(90_000);
@@ -35,25 +28,15 @@ describe('a cluster that is made with ts setup and ts join', function () {
     };
 
   /** Runs the command for host n. There is no systemd here, so the monitor is started when the command asks for it. */
-  async function run(
-    n: number,
-    words: readonly string[],
-    atStart: 'start' | 'interrupt' | 'wait' = 'start',
-  ): Promise<Result> {
+  function run(n: number, words: readonly string[], atStart: 'start' | 'interrupt' | 'wait' = 'start') {
     const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config(n)];
     const server = words.includes('--arbiter') ? [] : ['--server-config', redisConf(n)];
-    const child = spawn(join(ROOT, 'bin/ts'), [...words, ...host, '--timeout', '60', ...server]);
-    let [output, isAsked] = ['', false];
-    const read = (bytes: Buffer): void => {
-      output += String(bytes);
-      if (isAsked || !output.includes('Start the monitor now')) return;
-      isAsked = true;
-      if (atStart === 'interrupt') child.kill('SIGINT');
-      if (atStart === 'start') void site.launch(n, 'quorated', config(n));
-    };
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
-    const [code] = (await once(child, 'close')) as [number | null];
-    return { code, output };
+    return tsWithOperator([...words, ...host, '--timeout', '60', ...server], {
+      'Start the monitor now': (child) => {
+        if (atStart === 'interrupt') child.kill('SIGINT');
+        if (atStart === 'start') void site.launch(n, 'quorated', config(n));
+      },
+    });
   }
 
   const joining = (given = token) => ['join', site.address(1), given, '--yes'];

@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../../tools/root.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { tsWithOperator } from '../../kit/process/programs.js';
 
 describe('ts setup and ts join with servers that accept only TLS', function () {
   this.timeout(180_000);
@@ -21,17 +19,8 @@ describe('ts setup and ts join with servers that accept only TLS', function () {
     const config = ['--config', etc(n, 'quorate.yaml')];
     const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config];
     const server = ['--server-config', join(site.server(n).dir, 'redis.conf')];
-    const child = spawn(join(ROOT, 'bin/ts'), [...words, '--yes', '--timeout', '60', ...host, ...server]);
-    let output = '';
-    const isAsked = () => output.includes('Start the monitor now');
-    const read = (bytes: Buffer): void => {
-      const wasAsked = isAsked();
-      output += String(bytes);
-      if (!wasAsked && isAsked()) void site.launch(n, 'quorated', config);
-    };
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
-    const [code] = (await once(child, 'close')) as [number | null];
-    return { n, code, output };
+    const requests = { 'Start the monitor now': () => site.launch(n, 'quorated', config) };
+    return { n, ...(await tsWithOperator([...words, '--yes', '--timeout', '60', ...host, ...server], requests)) };
   }
 
   before(async () => {

@@ -1,13 +1,11 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { ROOT } from '../../../tools/root.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { tsWithOperator } from '../../kit/process/programs.js';
 
 export const HOSTS = [1, 2, 3];
 
@@ -65,18 +63,10 @@ export class TakeoverSite extends Site {
     const config = ['--config', this.etc(n, 'quorate.yaml')];
     const command = n === 1 ? ['setup'] : ['join', this.address(1), this.#token];
     const own = ['--from', this.conf(n), '--data-dir', this.dataDir(n), '--timeout', '60', '--yes', ...config];
-    const child = spawn(join(ROOT, 'bin/ts'), [...command, ...own, ...options]);
-    const requests = new Map<string, () => unknown>([
-      ['Stop the Sentinel of', () => this.monitor(n).stop(3000)],
-      ['Start the monitor now', () => this.#startOnce(n, config)],
-    ]);
-    let output = '';
-    const read = (bytes: Buffer): void => {
-      output += String(bytes);
-      for (const [text, act] of requests) if (output.includes(text) && requests.delete(text)) act();
-    };
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
-    const [code] = (await once(child, 'close')) as [number | null];
+    const { code, output } = await tsWithOperator([...command, ...own, ...options], {
+      'Stop the Sentinel of': () => this.monitor(n).stop(3000),
+      'Start the monitor now': () => this.#startOnce(n, config),
+    });
     this.#token = / join \S+ (\S{41})$/m.exec(output)?.[1] ?? this.#token;
     return { code, output };
   }
