@@ -17,6 +17,10 @@ export interface Certificates {
   readonly cert: string;
   readonly key: string;
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
+  /** The lines of redis.conf that name the files. */
+  readonly redisLines: readonly string[];
+  /** The options with which redis-cli uses them. */
+  readonly cliArgs: readonly string[];
   remove(): Promise<void>;
 }
 
@@ -28,7 +32,9 @@ export async function makeCertificates(addresses: readonly string[]): Promise<Ce
   await writeFile(files.ca, issued.ca);
   await writeFile(files.cert, issued.cert);
   await writeFile(files.key, issued.key, { mode: 0o600 });
-  return { ...issued, files, remove: () => rm(dir, { recursive: true }) };
+  const redisLines = [`tls-ca-cert-file ${files.ca}`, `tls-cert-file ${files.cert}`, `tls-key-file ${files.key}`];
+  const cliArgs = ['--tls', '--cacert', files.ca, '--cert', files.cert, '--key', files.key];
+  return { ...issued, files, redisLines, cliArgs, remove: () => rm(dir, { recursive: true }) };
 }
 
 /** Writes `cert` and `key` into the directory: a certificate for `address` that expired years ago. */

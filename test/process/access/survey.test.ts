@@ -46,9 +46,8 @@ describe('the survey of a host', () => {
   });
 
   it('reads the chain of a Redis server that requires a client certificate', async () => {
-    const { files, ca, cert, key } = certificates;
-    const lines = [`tls-ca-cert-file ${files.ca}`, `tls-cert-file ${files.cert}`, `tls-key-file ${files.key}`];
-    await startRedis({ host, port: 6379, args: ['tls-port 6380', ...lines] });
+    const { redisLines, ca, cert, key } = certificates;
+    await startRedis({ host, port: 6379, args: ['tls-port 6380', ...redisLines] });
     const secured = { ...group, tls: { ca, cert, key, isVerified: true } };
     // The CA was created first, with the same lifetime.
     const endMs = Date.parse(new X509Certificate(ca).validTo);

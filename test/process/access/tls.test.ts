@@ -13,20 +13,16 @@ describe('servers that accept only TLS', () => {
   beforeEach(async () => {
     site = new Site();
     certificates = await makeCertificates(site.addresses);
-    const { ca, cert, key } = certificates.files;
     const args = [
       'tls-port 6379',
       'tls-replication yes',
       'tls-auth-clients yes',
-      `tls-ca-cert-file ${ca}`,
-      `tls-cert-file ${cert}`,
-      `tls-key-file ${key}`,
+      ...certificates.redisLines,
       'port 0',
       // A former master that came back writable would have 90 ms to accept its fence, or be killed.
       `include ${ROOT}/conf/redis-managed.conf`,
     ];
-    const cliArgs = ['--tls', '--cacert', ca, '--cert', cert, '--key', key];
-    await site.startServers({ args, cliArgs });
+    await site.startServers({ args, cliArgs: certificates.cliArgs });
   });
 
   afterEach(async () => {

@@ -26,10 +26,8 @@ describe('ts setup and ts join with servers that accept only TLS', function () {
   before(async () => {
     site = new Site({ hosts: 5 });
     certificates = await makeCertificates(site.addresses.slice(0, 3));
-    const { ca, cert, key } = certificates.files;
-    const files = [`tls-cert-file ${cert}`, `tls-key-file ${key}`, `tls-ca-cert-file ${ca}`];
-    const args = ['protected-mode yes', 'port 0', 'tls-port 6379', ...files];
-    const cliArgs = ['--tls', '--cacert', ca, '--cert', cert, '--key', key];
+    const { redisLines, cliArgs } = certificates;
+    const args = ['protected-mode yes', 'port 0', 'tls-port 6379', ...redisLines];
     await site.startServer(1, { args, cliArgs });
     for (const n of [2, 3, 4]) await site.startServer(n, { args: [...args, 'tls-replication yes'], cliArgs });
     await site.startServer(5);

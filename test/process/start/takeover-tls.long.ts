@@ -13,15 +13,8 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
   before(async () => {
     site = new TakeoverSite();
     certificates = await makeCertificates(['redis.example.org']);
-    const { ca, cert, key } = certificates.files;
-    const tls = [
-      'port 0',
-      `tls-cert-file ${cert}`,
-      `tls-key-file ${key}`,
-      `tls-ca-cert-file ${ca}`,
-      'tls-replication yes',
-    ];
-    site.cliArgs = ['--tls', '--cacert', ca, '--cert', cert, '--key', key];
+    const tls = ['port 0', 'tls-replication yes', ...certificates.redisLines];
+    site.cliArgs = certificates.cliArgs;
     const start = { args: [...tls, 'tls-port 6379'], cliArgs: site.cliArgs };
     await site.startServer(2, start);
     await site.startServer(1, { ...start, follows: 2, args: [...start.args, 'replica-priority 1'] });

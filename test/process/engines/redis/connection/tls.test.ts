@@ -25,23 +25,14 @@ describe('Redis over TLS', () => {
   afterEach(closeAll);
   after(() => certificates.remove());
 
-  const startTls = (host: string, replicaOf?: RedisProcess): Promise<RedisProcess> => {
-    const { files } = certificates;
-    return startRedis({
+  const startTls = (host: string, replicaOf?: RedisProcess): Promise<RedisProcess> =>
+    startRedis({
       host,
       port: 6379,
-      cliArgs: ['--tls', '--cacert', files.ca, '--cert', files.cert, '--key', files.key, '--sni', hosts[0]],
-      args: [
-        'port 0',
-        'tls-port 6379',
-        `tls-ca-cert-file ${files.ca}`,
-        `tls-cert-file ${files.cert}`,
-        `tls-key-file ${files.key}`,
-        'tls-replication yes',
-        ...(replicaOf === undefined ? [] : [`replicaof ${replicaOf.host} ${replicaOf.port}`]),
-      ],
+      cliArgs: [...certificates.cliArgs, '--sni', hosts[0]],
+      args: ['port 0', 'tls-port 6379', 'tls-replication yes', ...certificates.redisLines],
+      ...(replicaOf && { replicaOf }),
     });
-  };
 
   it('can be backed up and restored, with a password and an append-only file', async () => {
     const server = await startTls(hosts[0]);

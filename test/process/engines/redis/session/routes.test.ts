@@ -30,9 +30,7 @@ describe('the master that a Redis replica follows', () => {
     const hosts = [freshHost(), freshHost()] as const;
     const certificates = await makeCertificates(hosts);
     try {
-      const { ca, cert, key } = certificates.files;
-      const files = [`tls-ca-cert-file ${ca}`, `tls-cert-file ${cert}`, `tls-key-file ${key}`];
-      const args = ['tls-port 6380', 'tls-replication yes', ...files];
+      const args = ['tls-port 6380', 'tls-replication yes', ...certificates.redisLines];
       const first = await startRedis({ host: hosts[0], port: 6379, args });
       const second = await startRedis({ host: hosts[1], port: 6379, args, replicaOf: { host: hosts[0], port: 6380 } });
       await waitForLink(second);
