@@ -208,6 +208,14 @@ export class Lab {
     await this.waitFor(`an acknowledged write of ${client}${by === undefined ? '' : ` by ${by}`}`, missing, timeoutMs);
   }
 
+  /** Waits until a server other than that of host `former` has acknowledged a write of the client `following`. */
+  async waitForSuccessor(former: number, { sinceMs = 0, timeoutMs = 20_000 } = {}): Promise<void> {
+    const isWanted = ({ outcome, endedMs, server }: Write) =>
+      outcome === 'acknowledged' && endedMs > sinceMs && server !== this.serverName(former);
+    const missing = () => (this.writes('following').some(isWanted) ? null : 'there is none');
+    await this.waitFor('a write on a new master', missing, timeoutMs);
+  }
+
   /**
    * Stops the clients, compares their logs with the master's data, and deletes that data, so that later clients get a
    * fresh report. The group must be healthy.

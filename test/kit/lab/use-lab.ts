@@ -57,3 +57,10 @@ export async function expectSound(lab: Lab): Promise<SetReport> {
   expect(report.acknowledged, reportText(report)).to.be.above(0);
   return report;
 }
+
+/** Repairs all faults, and waits for a healthy group before `expectSound`. */
+export async function expectRecovery(lab: Lab): Promise<void> {
+  await lab.repair();
+  await lab.settle();
+  await expectSound(lab);
+}

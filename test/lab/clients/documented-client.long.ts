@@ -7,7 +7,7 @@ import type { DocumentedPlan } from '../../kit/lab/clients/documented-client.js'
 import type { Lab } from '../../kit/lab/lab.js';
 import { startScript } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { openLab } from '../../kit/lab/open-lab.js';
+import { useLab } from '../../kit/lab/use-lab.js';
 
 /** Time for `down_after`, and for the attempts of the client to reach the lost host. */
 const BACK_WITHIN_MS = 10_000;
@@ -15,11 +15,7 @@ const BACK_WITHIN_MS = 10_000;
 describe('a client that is set up as docs/guides/clients.md shows it', () => {
   let lab: Lab;
 
-  before(async () => {
-    lab = await openLab({ program: quoratedProgram() });
-  });
-
-  after(() => lab?.close());
+  useLab({ program: quoratedProgram() }, (opened) => (lab = opened));
 
   /** The sample for ioredis, with the addresses of the lab. */
   function sample(): string {
@@ -29,7 +25,6 @@ describe('a client that is set up as docs/guides/clients.md shows it', () => {
   }
 
   it('writes again when the host of the master vanishes', async () => {
-    await lab.settle();
     const old = await lab.master();
     const logFile = join(old.dir, 'documented.writes');
     const argument: DocumentedPlan = { source: sample().replace(/^import .*$/m, ''), everyMs: 20, logFile };

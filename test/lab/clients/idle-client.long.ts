@@ -3,24 +3,18 @@ import { BOTH_ADDRESSES, bothFamiliesProgram, switchOverFrom } from '../../kit/l
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { IDLE_KEY, IdleClient } from '../../kit/lab/clients/idle-client.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { openLab } from '../../kit/lab/open-lab.js';
+import { useLab } from '../../kit/lab/use-lab.js';
 
 describe('a client that is idle and connected through a virtual address', () => {
   let lab: Lab;
   let client: IdleClient | null = null;
-
-  before(async () => {
-    lab = await openLab({ program: bothFamiliesProgram() });
-  });
-
-  beforeEach(() => lab.settle());
 
   afterEach(async () => {
     await client?.stop();
     client = null;
   });
 
-  after(() => lab?.close());
+  useLab({ program: bothFamiliesProgram() }, (opened) => (lab = opened));
 
   for (const address of BOTH_ADDRESSES) {
     it(`is reset at once at a switchover, and finds the new master at ${address}`, async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound, useLab } from '../../kit/lab/use-lab.js';
+import { useLab, expectRecovery } from '../../kit/lab/use-lab.js';
 import { closeServerPort, floodMonitors, slowDisk, slowDisks, stopSaving } from '../../kit/lab/persistent-faults.js';
 
 describe('a group with a lasting fault', () => {
@@ -15,14 +15,8 @@ describe('a group with a lasting fault', () => {
     const old = (await lab.master()).number;
     await startBothClients(lab, old);
     await lose(old);
-    const isTaken = () =>
-      lab
-        .writes('following')
-        .some(({ outcome, server }) => outcome === 'acknowledged' && server !== lab.serverName(old));
-    await lab.waitFor('a write that another master takes', () => (isTaken() ? null : 'there is none'), 15_000);
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
+    await lab.waitForSuccessor(old, { timeoutMs: 15_000 });
+    await expectRecovery(lab);
   }
 
   it('refuses no write while only the disk of the master’s monitor is slow', async () => {
@@ -33,9 +27,7 @@ describe('a group with a lasting fault', () => {
     const refused = lab.writes().filter(({ outcome }) => outcome !== 'acknowledged');
     expect(refused).to.deep.equal([]);
     expect((await lab.master()).number).to.equal(number);
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
+    await expectRecovery(lab);
   });
 
   it('replaces a master that refuses writes because it cannot save', () =>

@@ -7,7 +7,7 @@ import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
+import { useLabWithClients, expectRecovery } from '../../kit/lab/use-lab.js';
 
 /** The power switch of the lab. The file of a host has the PIDs of its processes; without that file the switch fails. */
 const SWITCH = 'echo "$1" >> "$0/asked"; pids=$(cat "$0/$1") || exit 1; kill -KILL $pids; true';
@@ -45,8 +45,6 @@ describe('power fencing, without the watchdog,', () => {
     writeFileSync(join(dir, master.address), String(pid));
     await lab.waitForAcknowledged('following', { sinceMs: repairedMs });
     await master.server?.ended();
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
+    await expectRecovery(lab);
   });
 });

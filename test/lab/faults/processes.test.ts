@@ -5,28 +5,21 @@ import type { Lab } from '../../kit/lab/lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
-import type { Write } from '../../kit/lab/writes/write-history.js';
+import { expectSound, useLabWithClients, expectRecovery } from '../../kit/lab/use-lab.js';
 
 describe('processes that hang or exit', () => {
   let lab: Lab;
   let master: LabHost;
 
-  useLabWithClients({ program: quoratedProgram({ replica_timeout: '3s' }) }, (opened, first) => {
-    lab = opened;
-    master = first;
-  });
-
-  const waitForSuccessor = () => {
-    const old = lab.serverName(master.number);
-    const isByOther = ({ outcome, server }: Write) => outcome === 'acknowledged' && server !== old;
-    return lab.waitFor('writes at another master', () => (lab.writes('following').some(isByOther) ? null : 'none'));
-  };
+  useLabWithClients(
+    { program: quoratedProgram({ replica_timeout: '3s' }) },
+    (opened, first) => ([lab, master] = [opened, first]),
+  );
 
   it('leave a stopped master its process, which acknowledges no queued write after it was replaced', async () => {
     const pid = master.server?.pid();
     lab.signalServer(master.number, 'SIGSTOP');
-    await waitForSuccessor();
+    await lab.waitForSuccessor(master.number);
     // The client may have asked another monitor.
     await lab.waitFor('another master', async () => ((await lab.master()) === master ? 'it is the same' : null));
     await lab.repair();
@@ -41,20 +34,16 @@ describe('processes that hang or exit', () => {
     for (const pid of String(helpers).trim().split('\n')) process.kill(Number(pid), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
     await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
+    await expectRecovery(lab);
   });
 
   it('do not leave two masters when the monitor of the master ends and its host is cut off at once', async () => {
     const pid = master.server?.pid();
     master.monitor.kill('SIGKILL');
     lab.cut(between([master.number], lab.others(master.number)));
-    await waitForSuccessor();
+    await lab.waitForSuccessor(master.number);
     await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 300 });
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
+    await expectRecovery(lab);
     expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);
   });
 });
@@ -64,10 +53,10 @@ describe('a monitor that is killed, and is back within its lease, @long', () => 
   let master: LabHost;
 
   // Long enough for a busy machine.
-  useLabWithClients({ program: quoratedProgram({ down_after: '20s', lease: '20s' }) }, (opened, first) => {
-    lab = opened;
-    master = first;
-  });
+  useLabWithClients(
+    { program: quoratedProgram({ down_after: '20s', lease: '20s' }) },
+    (opened, first) => ([lab, master] = [opened, first]),
+  );
 
   it('causes no failed write', async () => {
     master.monitor.kill('SIGKILL');

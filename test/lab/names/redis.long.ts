@@ -13,7 +13,7 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { startBothClients, type Lab } from '../../kit/lab/lab.js';
 import { tsOn } from '../../kit/lab/postgres/postgres-lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import { expectSound, useLab } from '../../kit/lab/use-lab.js';
+import { expectSound, useLab, expectRecovery } from '../../kit/lab/use-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const names = new Names();
@@ -61,17 +61,8 @@ describe('Redis hosts that are known by name', function () {
   const ts = ({ number, dir }: LabHost, ...args: string[]) =>
     tsOn({ inside: ['ip', ...lab.network.inside(number)], dir }, ...args);
 
-  async function awaitSuccessor(sinceMs: number, former = master): Promise<void> {
-    const isLater = ({ outcome, endedMs, server }: ReturnType<Lab['writes']>[number]): boolean =>
-      outcome === 'acknowledged' && endedMs > sinceMs && server !== lab.serverName(former.number);
-    await waitFor('a write on a new master', () => lab.writes('following').some(isLater));
-  }
-
-  async function expectRecovery(): Promise<void> {
-    await lab.repair();
-    await lab.settle();
-    await expectSound(lab);
-  }
+  const awaitSuccessor = (sinceMs: number, former = master) =>
+    lab.waitForSuccessor(former.number, { sinceMs, timeoutMs: 30_000 });
 
   it('are shown and addressed by name, and each can be the master', async () => {
     const { servers } = await documentOf(master);
@@ -127,13 +118,13 @@ describe('Redis hosts that are known by name', function () {
 
   it('block a hung master', async () => {
     await awaitSuccessor(lab.signalServer(master.number, 'SIGSTOP'));
-    await expectRecovery();
+    await expectRecovery(lab);
   });
 
   it('stop a partitioned master whose monitor is dead', async () => {
     master.monitor.kill('SIGKILL');
     await awaitSuccessor(lab.cut(between([master.number], lab.others(master.number))));
-    await expectRecovery();
+    await expectRecovery(lab);
   });
 
   it('restart and fail over while DNS is silent', async () => {
