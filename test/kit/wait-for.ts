@@ -6,8 +6,8 @@ import { systemTimers, type Timers } from '../../src/platform/timers.js';
 /** A timeout error names the condition, and includes the last error that it threw. */
 export const waitFor = waitOn();
 
-/** Makes a `waitFor` that uses this clock. */
-export function waitOn(timers: Timers = systemTimers) {
+/** Makes a `waitFor` that uses this clock, and pauses for `everyMs` between attempts. */
+export function waitOn(timers: Timers = systemTimers, everyMs = 10) {
   return async (what: string, condition: () => Promise<boolean> | boolean, timeoutMs = 30_000): Promise<void> => {
     const missing = async () => {
       try {
@@ -16,6 +16,6 @@ export function waitOn(timers: Timers = systemTimers) {
         return String(error);
       }
     };
-    await waitUntil({ what, timeoutMs, timers, missing, everyMs: 10 });
+    await waitUntil({ what, timeoutMs, timers, missing, everyMs });
   };
 }

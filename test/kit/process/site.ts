@@ -14,12 +14,14 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { ROOT } from '../../../tools/root.js';
 import { readLogLines } from '../log-lines.js';
 import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';
-import { waitFor } from '../wait-for.js';
+import { waitFor, waitOn } from '../wait-for.js';
 import { ts } from './programs.js';
 
 export const GROUP = 'telemetry';
 /** The default, and also the lease. A fence must succeed within a tenth of it, although other tests share the processors. */
 const DOWN_AFTER_MS = 5000;
+/** Each request for a document takes processor time from the test and from the monitor. */
+const pollMonitor = waitOn(timers, 50);
 
 export class Site {
   readonly addresses: readonly string[];
@@ -158,7 +160,7 @@ export class Site {
       );
       return isWanted(group);
     };
-    await waitFor(what, look, 30_000).catch((cause: unknown) => {
+    await pollMonitor(what, look, 30_000).catch((cause: unknown) => {
       const logs = [...this.#monitors].map(
         ([n, monitor]) => `monitor ${n} ${monitor.isAlive() ? 'runs' : 'has ended'}:\n${monitor.logTail()}`,
       );
