@@ -52,10 +52,6 @@ export class Bed extends Site {
     });
   }
 
-  sentinel(n: number, ...command: [string, ...string[]]): Promise<unknown> {
-    return askRedis({ address: this.address(n), port: PORTS.resp, command, timeoutMs: 15_000 });
-  }
-
   /** Sends a command to the RESP port of monitor n, after a login. */
   operator(n: number, ...command: [string, ...string[]]): Promise<unknown> {
     return askRedis({ address: this.address(n), port: PORTS.resp, password: PASSWORD, command, timeoutMs: 15_000 });
