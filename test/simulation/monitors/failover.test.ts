@@ -44,6 +44,9 @@ describe('whole monitors', () => {
     });
 
     it('stop a master that is cut off within the configured lease, replace it, and take it back', async () => {
+      const { promises } = (await site.document(1)).lease;
+      // They are renewed after a quarter of the lease.
+      expect(promises.map(({ remaining_ms: ms }) => ms > 3700 && ms <= 5000)).to.deep.equal([true, true, true]);
       site.cluster.network.cut(1);
       await site.cluster.clock.sleep(5000);
       expect(site.server(1).isFenced).to.equal(true);
