@@ -4,15 +4,15 @@ import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
-import { expectSound, useLabWithClients, expectRecovery } from '../../kit/lab/use-lab.js';
+import { DEFAULT_TIMES, quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { expectRecovery, expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
 
 describe('processes that hang or exit', () => {
   let lab: Lab;
   let master: LabHost;
 
   useLabWithClients(
-    { program: quoratedProgram({ replica_timeout: '3s' }) },
+    { program: quoratedProgram({ ...DEFAULT_TIMES, replica_timeout: '3s' }) },
     (opened, first) => ([lab, master] = [opened, first]),
   );
 

@@ -25,6 +25,9 @@ export interface MonitorProgram {
 /** Extra keys for the group in quorate.yaml. */
 export type GroupSettings = Readonly<Record<string, unknown>>;
 
+/** With the lab's own times of one second, a stall of the machine causes a fence or a failover. */
+export const DEFAULT_TIMES: GroupSettings = { down_after: '5s', lease: '5s' };
+
 /** The servers start fenced. */
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   const settings = {
