@@ -1,8 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { DEFAULT_TIMES, quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { useLab } from '../../kit/lab/use-lab.js';
@@ -23,26 +24,39 @@ function occupy(host: LabHost, ...command: [string, ...string[]]): void {
 const fullSyncsOf = async (host: LabHost) =>
   /sync_full:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'stats')))?.[1];
 
-/** A PING that the master adds to its stream after its sleep would make it diverge. */
-const LINES = ['enable-debug-command yes', 'repl-ping-replica-period 3600', 'repl-timeout 7200'];
+const LINES = [
+  'enable-debug-command yes',
+  // A PING that the master adds to its stream after its sleep would make it diverge.
+  'repl-ping-replica-period 3600',
+  'repl-timeout 7200',
+  // Makes Redis handle SIGALRM, with which a test ends a sleep.
+  'watchdog-period 3600000',
+];
+
+/** How long the monitors get to replace or kill a server that they must leave alone. */
+const OBSERVE_MS = 7000;
 
 describe('a busy master', () => {
   let lab: Lab;
-  const program = quoratedProgram({ reboot_after: '60s' });
+  const program = quoratedProgram({ ...DEFAULT_TIMES, reboot_after: '10m' });
   useLab({ program: { ...program, redisLines: [...program.redisLines, ...LINES] } }, (opened) => (lab = opened));
 
   it('is named as busy, is replaced once, and rejoins with its data', async () => {
     const first = await lab.master();
     const pids = lab.hosts.map(({ server }) => server?.pid());
     await first.ask('redis', 'SET', 'key', 'x');
-    occupy(first, 'DEBUG', 'SLEEP', '15');
+    occupy(first, 'DEBUG', 'SLEEP', '600');
     await awaitStatus(lab, first, 'busy (slow command)');
+    await lab.waitFor('another master', () => lab.master().then((now) => (now === first ? 'none' : null), String));
+    first.server?.kill('SIGALRM');
     await lab.settle();
     const second = await lab.master();
     expect(second.number).not.to.equal(first.number);
     expect(await fullSyncsOf(second)).to.equal('0');
-    occupy(second, 'DEBUG', 'SLEEP', '8');
+    occupy(second, 'DEBUG', 'SLEEP', '600');
     await awaitStatus(lab, second, 'busy (slow command)');
+    await pause(timers, OBSERVE_MS);
+    second.server?.kill('SIGALRM');
     await lab.settle();
     expect((await lab.master()).number).to.equal(second.number);
     expect(lab.hosts.map(({ server }) => server?.pid())).to.deep.equal(pids);
@@ -83,11 +97,16 @@ describe('a busy master', () => {
     for (const host of lab.hosts) {
       // After a full sync, a replica receives nothing until its first acknowledgement, up to a second later.
       await lab.waitFor('the key', async () => ((await host.ask('redis', 'GET', 'unsaved')) === 'x' ? null : 'none'));
-      await host.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '2500000');
+      await host.ask('redis', 'CONFIG', 'SET', 'rdb-key-save-delay', '600000000');
     }
     for (const host of lab.hosts) occupy(host, 'SHUTDOWN', 'SAVE', 'NOW');
     await awaitStatus(lab, master, 'busy (saving)');
-    for (const { number } of lab.hosts) await lab.server(number).ended();
+    await pause(timers, OBSERVE_MS);
+    await lab.waitFor('the end of all servers', () => {
+      const saving = lab.hosts.filter(({ server }) => server?.isAlive());
+      for (const { server } of saving) server?.kill('SIGALRM');
+      return saving.length === 0 ? null : `${saving.length} still save`;
+    });
     for (const { dir } of lab.hosts) expect(readFileSync(join(dir, 'dump.rdb'), 'latin1')).to.include('unsaved');
     await lab.repair();
     await lab.settle();
