@@ -9,7 +9,6 @@ import { SOON_MS } from '../../kit/soon.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const ADDRESS = '10.77.0.100';
-const KERNEL_TOLERANCE_MS = 150;
 const FAMILIES = [
   ['IPv4', ADDRESS, 32],
   ['IPv6', 'fd77::100', 128],
@@ -52,8 +51,8 @@ describe('virtual address management, on a real kernel', () => {
 
   it('adds an address for a limited time, and removes it', async () => {
     const mover = await start(1);
-    expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
-    expect(copies(1).join()).to.match(/inet 10\.77\.0\.100\/32 .*valid_lft [45]sec preferred_lft [45]sec/s);
+    expect(await mover.claim(59_000)).to.deep.equal({ isDone: true });
+    expect(copies(1).join()).to.match(/inet 10\.77\.0\.100\/32 .*valid_lft (5\d)sec preferred_lft \1sec/s);
     const [report] = await mover.report();
     expect(report).to.include({ address: '10.77.0.100/32', isHere: true, problem: null });
     expect(await mover.release()).to.deep.equal({ isDone: true });
@@ -81,22 +80,15 @@ describe('virtual address management, on a real kernel', () => {
   });
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-    it(`lets the address expire in time when its process gets ${signal}`, async () => {
+    it(`leaves it to the watchdog to remove the address at its deadline when its process gets ${signal}`, async () => {
       const mover = await start(1);
-      const looks: { beganMs: number; endedMs: number; isPresent: boolean }[] = [];
-      const earliestMs = timers.nowMs() + 700;
-      await mover.claim(700);
-      const latestMs = timers.nowMs() + 700;
+      const earliestMs = timers.nowMs() + 5000;
+      expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
+      // Otherwise the kernel would remove it first.
+      ip(1, 'addr', 'change', `${ADDRESS}/32`, 'dev', 'eth0', 'valid_lft', '40', 'preferred_lft', '40');
       mover.kill(signal);
-      // A slow look may miss the moment of the expiry, but cannot put it on the wrong side of the deadline.
-      await waitFor('the expiry', () => {
-        const [beganMs, isPresent] = [timers.nowMs(), isHere(1)];
-        looks.push({ beganMs, endedMs: timers.nowMs(), isPresent });
-        return !isPresent;
-      });
-      const isWrong = ({ beganMs, endedMs, isPresent }: (typeof looks)[number]) =>
-        isPresent ? beganMs > latestMs + KERNEL_TOLERANCE_MS : endedMs < earliestMs - KERNEL_TOLERANCE_MS;
-      expect(looks.filter(isWrong), `for a deadline from ${earliestMs} to ${latestMs}`).to.deep.equal([]);
+      await waitFor('the removal', () => !isHere(1), SOON_MS);
+      expect(timers.nowMs()).to.be.at.least(earliestMs);
     });
   }
 
