@@ -96,8 +96,11 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         answered(await server.probe(TIMEOUT_MS));
         await master.kill('SIGSTOP');
         const beganMs = timers.nowMs();
-        expect(await server.probe(600)).to.deep.equal({ kind: 'silent' });
-        expect(timers.nowMs() - beganMs).to.be.within(590, TIMEOUT_MS);
+        const probed = server.probe(600);
+        // The second timer starts after that of the probe has fired, so a stall of this process cannot expire it.
+        const overdue = pause(timers, 600).then(() => pause(timers, TIMEOUT_MS - 600));
+        expect(await Promise.race([probed, overdue])).to.deep.equal({ kind: 'silent' });
+        expect(timers.nowMs() - beganMs).to.be.at.least(590);
         await master.kill('SIGCONT');
         answered(await server.probe(TIMEOUT_MS));
       });

@@ -9,9 +9,6 @@ import { startScript } from '../../kit/lab/hosts/lab-host.js';
 import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { useLab } from '../../kit/lab/use-lab.js';
 
-/** Time for `down_after`, and for the attempts of the client to reach the lost host. */
-const BACK_WITHIN_MS = 10_000;
-
 describe('a client that is set up as docs/guides/clients.md shows it', () => {
   let lab: Lab;
 
@@ -34,6 +31,6 @@ describe('a client that is set up as docs/guides/clients.md shows it', () => {
     await lab.waitFor('the first write', () => (lastMs() > 0 ? null : 'none yet'));
     const cutMs = lab.cut(between([old.number], lab.others(old.number)));
     const missing = () => (lastMs() > cutMs + 1000 ? null : 'it waits for the old master');
-    await lab.waitFor('a write to the new master', missing, BACK_WITHIN_MS);
+    await lab.waitFor('a write to the new master', missing);
   });
 });

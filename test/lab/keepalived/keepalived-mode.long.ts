@@ -9,16 +9,14 @@ import {
   switchOverFrom,
   watchLab,
 } from '../../kit/lab/addresses/address-lab.js';
-import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { openKeepalivedLab, type KeepalivedLab } from '../../kit/lab/addresses/keepalived-lab.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
+import { DEFAULT_TIMES, LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
+import { leaseEndOf } from '../../kit/lab/writes/lease-end.js';
 import { waitFor } from '../../kit/wait-for.js';
-
-const LEASE_MS = 1000;
 
 describe('a virtual address that keepalived moves', () => {
   let site: KeepalivedLab;
@@ -27,7 +25,7 @@ describe('a virtual address that keepalived moves', () => {
   let old: number;
 
   before(async () => {
-    site = await openKeepalivedLab({ lease: `${LEASE_MS}ms` });
+    site = await openKeepalivedLab(DEFAULT_TIMES);
     lab = site.lab;
   });
 
@@ -121,7 +119,7 @@ describe('a virtual address that keepalived moves', () => {
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     it(`is removed when the lease expires, even if the monitor gets ${signal}, and comes back with the monitor`, async () => {
       lab.host(old).monitor.kill(signal);
-      const leaseEndMs = sharedNowMs() + LEASE_MS;
+      const leaseEndMs = await leaseEndOf(documentOf(lab.host(old === 1 ? 2 : 1)));
       await watch.waitFor(null);
       // A slow watcher sees the address for the last time earlier, never later.
       expect(watch.holdings().findLast(({ host }) => host === old)?.toMs).to.be.below(leaseEndMs);

@@ -5,6 +5,7 @@ import { locationSince, readerOf } from '../../../src/engines/postgres/sql/facts
 import { historyName, offsetOf, segmentName } from '../../../src/engines/postgres/sql/timeline.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { DEFAULT_TIMES } from '../../kit/lab/hosts/monitor-program.js';
 import { signalOne } from '../../kit/lab/postgres/faults.js';
 import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
@@ -12,7 +13,7 @@ import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 describe('the end of the WAL', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
-  usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
+  usePostgresLab({ group: DEFAULT_TIMES }, (opened, found) => ([lab, master] = [opened, found]));
 
   const valueOf = async ({ server }: PostgresLabHost, query: string): Promise<string> =>
     Object.values((await server.sql(query))[0] ?? {})[0] ?? '';
@@ -47,7 +48,7 @@ describe('the end of the WAL', () => {
     }
     standby.server.signal('SIGKILL');
     await lab.shows(master, /down/);
-    await lab.awaitSameRows(await lab.settle(20_000));
+    await lab.awaitSameRows(await lab.settle());
   });
 
   it('may be an incomplete record of more than max_lag: a promotion drops it, and the new master stays', async () => {
