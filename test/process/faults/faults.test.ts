@@ -68,6 +68,10 @@ describe('three hosts with real servers', function () {
       await bed.redis(1, 'SET', 'k', 'v');
       await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');
       expect(await bed.redis(2, 'GET', 'k')).to.equal(null);
+      for (const n of [1, 2, 3])
+        await bed.waitFor('server 3 ahead', n, ({ servers: [, second, third] }) => {
+          return (third?.position?.offset ?? 0) > (second?.position?.offset ?? Number.POSITIVE_INFINITY);
+        });
       await bed.server(1).kill('SIGKILL');
       await bed.waitForMaster(successor, 2);
       expect(await bed.redis(successor, 'GET', 'k')).to.equal('v');
