@@ -6,7 +6,7 @@ import { PORTS } from '../../../tools/local-hosts/free-ports.js';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { ROOT } from '../../../tools/root.js';
+import { MANAGED } from '../servers/redis-server.js';
 import { waitFor } from '../wait-for.js';
 import { GROUP, Site } from './site.js';
 
@@ -20,7 +20,7 @@ export class Bed extends Site {
   async start({ hasSecret = false, group = {} } = {}): Promise<void> {
     const secretFile = join(this.dir, 'secret');
     writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
-    await this.startServers({ args: [`include ${ROOT}/conf/redis-managed.conf`] });
+    await this.startServers({ args: [MANAGED] });
     const monitor = { password: PASSWORD, ...(hasSecret ? { secret_file: secretFile } : {}) };
     await this.startMonitors({ monitor, group }, ['--allow-simulated-failures']);
     await this.settle();

@@ -7,6 +7,7 @@ import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { prepareRedis } from '../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { ROOT } from '../../../tools/root.js';
 import { runCommand } from '../run-command.js';
 import { waitFor } from '../wait-for.js';
 import { freshHost } from './loopback.js';
@@ -55,6 +56,9 @@ const running = new Set<RedisProcess>();
 process.once('exit', () => {
   for (const server of running) void server.kill('SIGKILL');
 });
+
+/** Makes a server start fenced, as after an installation. A former master that returns writable may be killed. */
+export const MANAGED = `include ${ROOT}/conf/redis-managed.conf`;
 
 /** Debian's default persistence and replication settings. */
 export const DEBIAN_SETTINGS = ['appendonly no', 'save 3600 1 300 100 60 10000', 'repl-diskless-sync-delay 5'];

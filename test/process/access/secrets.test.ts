@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../../tools/root.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
 import { successorOf } from '../../kit/process/successor.js';
@@ -20,7 +21,7 @@ describe('servers and monitors with secrets', () => {
   beforeEach(async () => {
     site = new Site();
     const login = `user quorate on >watchword ${documentedRights()}`;
-    const args = [login, 'user default on >application ~* &* +@all'];
+    const args = [login, 'user default on >application ~* &* +@all', MANAGED];
     const cliArgs = ['--user', 'quorate', '--pass', 'watchword', '--no-auth-warning'];
     await site.startServer(1, { args, cliArgs });
     const following = [...args, 'masteruser quorate', 'masterauth watchword'];

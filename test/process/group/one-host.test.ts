@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { readdirSync } from 'node:fs';
 import { Site } from '../../kit/process/site.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 describe('a group with one host', () => {
@@ -8,7 +9,7 @@ describe('a group with one host', () => {
 
   before(async () => {
     site = new Site({ hosts: 1 });
-    await site.startServers();
+    await site.startServers({ args: [MANAGED] });
     await site.startMonitors();
   });
   beforeEach(async () => {

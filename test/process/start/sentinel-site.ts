@@ -1,8 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
@@ -53,6 +54,7 @@ export class SentinelSite extends Site {
     for (const n of ALL) await this.monitor(n).stop(3000);
     writeFileSync(join(this.dir, 'secret'), 'sixteen characters and more', { mode: 0o600 });
     for (const { n, conf } of hosts) {
+      appendFileSync(join(this.server(n).dir, 'redis.conf'), `${MANAGED}\n`);
       const file = join(this.dir, `quorate-${n}.yaml`);
       const { stdout } = await ts('print', 'config', conf);
       const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${8378 + n}\n  password: ${PASSWORD}\n`;
