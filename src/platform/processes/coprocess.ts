@@ -176,7 +176,7 @@ export function openLineCoprocess(options: LineCoprocessOptions): LineCoprocess 
 export type CoprocessPool = (name: ProgramName) => LineCoprocess;
 
 /** An overloaded host can take this long to start a program. A replacement would only start from the beginning. */
-const START_TIMEOUT_MS = 10_000;
+export const START_TIMEOUT_MS = 10_000;
 
 export function createCoprocessPool({ timers, log }: { readonly timers: Timers; readonly log: Log }): CoprocessPool {
   const opened = new Map<ProgramName, LineCoprocess>();

@@ -4,7 +4,7 @@ import { HOLD, RELEASE } from 'keepalived-conf';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { FileSystem } from '../../../platform/files/file-system.js';
 import type { Log } from '../../../platform/log.js';
-import { openLineCoprocess } from '../../../platform/processes/coprocess.js';
+import { openLineCoprocess, START_TIMEOUT_MS } from '../../../platform/processes/coprocess.js';
 import { launcherFor, type Launcher } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
@@ -70,7 +70,7 @@ export interface TrackFileWatchdogOptions {
   readonly launcher?: Launcher;
 }
 
-/** The watchdog normally replies within 1 ms. After this timeout it is considered hung, and is replaced. */
+/** Once started, the watchdog normally replies within 1 ms. After this timeout it is considered hung, and is replaced. */
 const REPLY_TIMEOUT_MS = 500;
 
 /** Starts `quorate-hold`, a separate process that outlives the monitor. */
@@ -83,6 +83,7 @@ export function openTrackFileWatchdog({
   const program = openLineCoprocess({
     launcher: { ...launcher, command: [...launcher.command, trackFile] },
     timers,
+    startTimeoutMs: START_TIMEOUT_MS,
     onEnd: (reason) => log.warn({ file: trackFile, reason }, 'quorate-hold exited'),
   });
   return {

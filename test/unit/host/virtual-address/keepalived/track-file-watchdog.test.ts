@@ -38,8 +38,17 @@ describe('the watchdog of a track file', () => {
     expect(await Promise.all([watchdog.arm(100), watchdog.arm(200)])).to.deep.equal([null, null]);
   });
 
+  it('is kept while it is slow to start', async () => {
+    const { watchdog, timers } = open(ECHO);
+    const first = watchdog.arm(100);
+    timers.advance(9000);
+    expect(await first).to.equal('quorate-hold does not answer');
+    expect(await watchdog.arm(200)).to.equal(null);
+  });
+
   it('is replaced when it does not respond', async () => {
     const { watchdog, timers } = open(SILENT);
+    timers.advance(10_000);
     const orders = [watchdog.arm(100), watchdog.arm(200)];
     timers.advance(500);
     const text = 'quorate-hold does not answer';
