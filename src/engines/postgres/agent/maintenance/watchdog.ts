@@ -39,7 +39,8 @@ export class Watchdog {
   /** Why the agent cannot log in; null when it can. */
   loginFailure: string | null = null;
   readonly #options: WatchdogOptions;
-  readonly #published = new WeakMap<Session, string>();
+  /** The latest name of each session, with the query that sets it, unless that has failed. */
+  readonly #published = new WeakMap<Session, { readonly name: string; readonly query: Promise<unknown> }>();
   readonly #stuckStart: StuckStart;
   #isPolling = false;
   /** Identifies, by its session, the postmaster that has replayed all local WAL. */
@@ -86,9 +87,15 @@ export class Watchdog {
     if (isDiskFull(site)) flags.push('disk-full');
     if (this.#replayed === session) flags.push('replayed');
     const name = agentName(flags);
-    if (this.#published.get(session) === name) return;
-    this.#published.set(session, name);
-    await session.query(`set application_name = ${literal(name)}`);
+    const latest = this.#published.get(session);
+    const query = latest?.name === name ? latest.query : session.query(`set application_name = ${literal(name)}`);
+    this.#published.set(session, { name, query });
+    try {
+      await query;
+    } catch (error) {
+      if (this.#published.get(session)?.query === query) this.#published.delete(session);
+      throw error;
+    }
   }
 
   /** Notifies the successor's monitor that this server's position is final. */
