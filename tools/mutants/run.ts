@@ -25,9 +25,10 @@ const { only, by, ...seeds } = new Command('npm run mutants --')
 
 const wanted = MUTANTS.filter(({ rule }) => only?.test(rule) ?? true);
 const stop = new AbortController();
+let isTesting = false;
 const tree = copyProject();
 const detectors = [
-  { name: 'tests', min: wanted.length, detected: 0, find: ({ file }: Mutant) => failedTest(tree, stop.signal, file) },
+  { name: 'tests', min: wanted.length, detected: 0, find: ({ file }: Mutant) => runTests(file) },
   {
     name: 'seeds',
     min: Math.min(MIN_DETECTED_BY_SEEDS, wanted.length),
@@ -38,7 +39,7 @@ const detectors = [
 
 print(`${wanted.length} mutants; ${seeds.seeds} seeds from ${seeds.from} for each`);
 // A test that fails without any change would count as detected for every mutant.
-const failed = by === 'seeds' ? null : await failedTest(tree, stop.signal);
+const failed = by === 'seeds' ? null : await runTests();
 if (failed !== null) throw new Error(`the unmodified core fails: ${failed}`);
 for (const mutant of wanted) await tryMutant(mutant);
 for (const { name, detected, min } of detectors)
@@ -49,14 +50,25 @@ process.exitCode = detectors.every(({ detected, min }) => detected >= min) ? 0 :
 function copyProject(): string {
   const copy = mkdtempSync(join(tmpdir(), 'quorate-mutants-'));
   process.once('exit', () => rmSync(copy, { recursive: true, force: true }));
-  process.once('SIGINT', () => {
+  process.on('SIGINT', () => {
     stop.abort();
-    process.exit(130);
+    if (!isTesting) process.exit(130);
   });
   const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' });
   for (const file of files.trim().split('\n')) cpSync(join(ROOT, file), join(copy, file), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
   return copy;
+}
+
+/** After Ctrl-C the process exits here, once the tests have stopped and their compiled files are removed. */
+async function runTests(changedFile?: string): Promise<string | null> {
+  isTesting = true;
+  try {
+    return await failedTest(tree, stop.signal, changedFile);
+  } finally {
+    isTesting = false;
+    if (stop.signal.aborted) process.exit(130);
+  }
 }
 
 async function tryMutant(mutant: Mutant): Promise<void> {
