@@ -152,10 +152,14 @@ export function chooseSuccessor(state: State, tried: readonly ServerId[], allowa
 
 /**
  * A server that has writes which the successor of a lost master is missing, or null. With synchronous replication the
- * witnesses supply every acknowledged write.
+ * witnesses supply every acknowledged write. A server that is late in answering counts until it is down, because a
+ * failed fetch only delays the promotion.
  */
 export function sourceFor(state: State, server: ServerId): ServerId | null {
-  const candidates = candidatesOf(state);
+  const candidates = candidatesOf(state).map((candidate) => {
+    const { isDown, fault, loadingSinceMs } = healthOf(state, candidate.server);
+    return { ...candidate, isReachable: !isDown && fault === null && loadingSinceMs === null };
+  });
   const successor = candidates.find((candidate) => candidate.server === server);
   if (successor === undefined || neededWitnesses(state) > 0) return null;
   return sourceAmong(candidates, successor, rulesOf(state, { acceptLossBytes: 0 }).highWaterMark)?.server ?? null;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
+import { hasFreshReport, successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
@@ -152,6 +152,13 @@ describe('an asynchronous failover beside a replica of priority 0 that is ahead'
     lab.feed({ kind: 'performed', action: 'promote', server: S(6), result });
     return lab.wanted('event').flatMap(({ event }) => (event.kind === 'writesLost' ? event.bytes : []));
   }
+
+  it('fetches its writes although its answer to a probe is late', () => {
+    const lab = withoutMaster(reportOf('replica', { priority: 0, position: at(1200) }), 0);
+    for (let n = 0; n < 30 && hasFreshReport(lab.state, S(7)); n++) lab.see(6, reportOf('replica')).pass(10);
+    expect([hasFreshReport(lab.state, S(7)), lab.leadership]).to.deep.equal([false, 'campaigning']);
+    expect(promotions(lab)[0]).to.include({ server: S(6), source: S(7) });
+  });
 
   it('reports no loss if the successor has fetched its writes', () => {
     expect(lossesAfterPromotionAt(1200)).to.deep.equal([]);
