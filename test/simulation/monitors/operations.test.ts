@@ -38,7 +38,7 @@ describe('the simulation of whole monitors', () => {
   it('notices a second master', async () => {
     site.server(2).promote({ unfences: true, isReturn: false });
     expect(await failureOf(site.cluster.clock.sleep(1))).to.include(
-      '10.0.0.1:6379 and 10.0.0.2:6379 both accept writes',
+      '10.0.0.1:6379 and 10.0.0.2:6379 accept writes at the same time',
     );
   });
 
@@ -47,7 +47,7 @@ describe('the simulation of whole monitors', () => {
     site.cluster.network.cut(1);
     await site.cluster.clock.sleep(100);
     Object.assign(site.server(1), { passesUntilMs: Number.POSITIVE_INFINITY, replicaRule: null });
-    expect(await failureOf(site.cluster.clock.sleep(60_000))).to.include('both accept writes');
+    expect(await failureOf(site.cluster.clock.sleep(60_000))).to.include('at the same time');
   });
 
   it('refuses a command that would reach real servers', async () => {

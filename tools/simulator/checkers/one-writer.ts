@@ -56,10 +56,16 @@ export function countWriters(cluster: Cluster): Observer {
   };
 }
 
+/** The rule without excuses, for servers of one group. */
+export function requireOneWriter(servers: readonly ModelServer[]): void {
+  const writers = servers.filter(({ isWritable }) => isWritable);
+  if (writers.length > 1)
+    throw new Violation('one-writer', `${writers.map(({ id }) => id).join(' and ')} accept writes at the same time`);
+}
+
 function check(cluster: Cluster, excuseOf: (server: ModelServer) => Excuse | null): void {
   const writers = [...cluster.servers.values()].filter((server) => server.isWritable);
   const excuses = writers.flatMap((server) => excuseOf(server) ?? []);
-  if (writers.length - excuses.length < 2)
-    return excuses.slice(0, writers.length - 1).forEach((excuse) => cluster.excuse(excuse));
-  throw new Violation('one-writer', `${writers.map(({ id }) => id).join(' and ')} accept writes at the same time`);
+  if (writers.length - excuses.length > 1) requireOneWriter(writers);
+  for (const excuse of excuses.slice(0, writers.length - 1)) cluster.excuse(excuse);
 }

@@ -9,9 +9,9 @@ import { createMonitorClient } from '../../../src/cli/client/monitor-client.js';
 import { runTs } from '../../../src/cli/main.js';
 import { HTTP_PORT } from '../../../src/platform/endpoint/host-port.js';
 import type { Tcp } from '../../../src/platform/endpoint/tcp.js';
+import { requireOneWriter } from '../checkers/one-writer.js';
 import { Network } from '../model/network.js';
 import { SeededRandom } from '../model/seeded-random.js';
-import { Violation } from '../model/violation.js';
 import { SimulatedHost, type LogLine } from './host.js';
 import { SimulatedProcess } from './process.js';
 import { Servers } from './servers.js';
@@ -139,9 +139,9 @@ export class SimulatedCluster {
   #check(): void {
     this.servers.replicate();
     for (const server of this.servers.all()) {
-      const members = server.isWritable ? (this.servers.members.get(server.id) ?? []) : [];
-      const rival = members.find((id) => id !== server.id && this.servers.find(id)?.isWritable === true);
-      if (rival !== undefined) throw new Violation('one-writer', `${server.id} and ${rival} both accept writes`);
+      if (!server.isWritable) continue;
+      const others = (this.servers.members.get(server.id) ?? []).filter((id) => id !== server.id);
+      requireOneWriter([server, ...others.flatMap((id) => this.servers.find(id) ?? [])]);
     }
   }
 }
