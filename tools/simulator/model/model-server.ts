@@ -7,6 +7,7 @@ import {
   type FullSyncRule,
   type Position,
   type ProbeResult,
+  type ProcessReport,
   type ServerId,
   type ServerReport,
   type WriteRefusal,
@@ -21,6 +22,9 @@ const RECONNECT_MS = 500;
 
 /** The longest that a command waits in the queue. A caller would have closed its connection by then. */
 const MAX_QUEUE_MS = 1000;
+
+/** What a host shows where no server was ever started. */
+export const NO_PROCESS = { activity: 'unknown', isDurable: false } as const;
 
 export class ModelServer {
   readonly id: ServerId;
@@ -127,9 +131,14 @@ export class ModelServer {
 
   /** Whether a client's write would be acknowledged at this moment. */
   get isWritable(): boolean {
-    const isAnswering = this.isUp && !this.isHung && this.fault === null && this.now < this.passesUntilMs;
-    const isRefusing = this.isFenced || this.isBlocked || this.isHeld || this.refusal !== null;
+    const isAnswering = this.isUp && !this.isHung && this.fault === null && !this.isFilteredAt(this.now);
+    const isRefusing = this.isFenced || this.isHeld || this.refusal !== null;
     return this.role === 'master' && isAnswering && !isRefusing && !this.hasTooFewReplicas;
+  }
+
+  /** Whether a block or the watchdog drops the traffic of its clients and replicas. */
+  isFilteredAt(nowMs: number): boolean {
+    return this.isBlocked || nowMs >= this.passesUntilMs;
   }
 
   /** Whether its replica rule forbids writes. */
@@ -163,6 +172,26 @@ export class ModelServer {
     if (this.isSuspended) return;
     this.isHung = false;
     for (const run of [...this.clientBacklog.splice(0), ...this.backlog.splice(0)]) run();
+  }
+
+  /** A monitor's SIGSTOP. */
+  suspend(): void {
+    this.isHung = true;
+    this.isSuspended = true;
+  }
+
+  /** SIGCONT, which does not help a process that hangs for another reason. */
+  unsuspend(): void {
+    if (!this.isSuspended) return;
+    this.isSuspended = false;
+    this.wake();
+  }
+
+  /** What its host shows of the process. */
+  inspect(): Omit<ProcessReport, 'isBlockable'> {
+    if (this.isSuspended) return { activity: 'unknown', isDurable: false, isStopped: true };
+    const work = this.snapshotOffset === null ? 'slow-command' : 'shutting-down';
+    return { activity: this.isHung ? work : 'unknown', isDurable: false };
   }
 
   restart(as: 'before' | 'master' | 'empty' = 'before'): void {
@@ -415,7 +444,17 @@ export type ModelAction = Extract<
   { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
 >;
 
-export function perform(server: ModelServer, action: ModelAction): ActionResult {
+/** The part of an action that reaches the server. */
+export type ServerCommand =
+  | { readonly kind: 'promote'; readonly unfences: boolean; readonly isReturn: boolean }
+  | { readonly kind: 'follow'; readonly master: ServerId }
+  | { readonly kind: 'hold'; readonly timeoutMs: number }
+  | { readonly kind: 'saveDivergedWrites' | 'resume' | 'fence' | 'unfence' };
+
+/** The result of an unfence that is not sent, because a fence has been requested since. */
+export const SUPERSEDED: ActionResult = { isDone: false, reason: 'superseded by a fence' };
+
+export function perform(server: ModelServer, action: ServerCommand): ActionResult {
   switch (action.kind) {
     case 'promote':
       return server.promote(action);

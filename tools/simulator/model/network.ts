@@ -89,9 +89,8 @@ export class Network {
     else this.#blockedPorts.delete(n);
   }
 
-  /** Whether a replica receives a server's stream. `isLinked` means that it is already connected. */
+  /** Whether the network carries a server's stream to a replica. `isLinked` means that it is already connected. */
   streams(replica: number, server: number, isLinked: boolean): boolean {
-    if (this.#blockedPorts.has(server)) return false;
     return (
       this.reaches(replica, server) || (isLinked && this.#refusingPorts.has(server) && this.isOpen(replica, server))
     );

@@ -199,8 +199,8 @@ function resumeSuspended(world: World): void {
       if (!notes.some((note) => note.kind === 'serverSuspended' && note.isReplaced && note.server === server.id))
         continue;
       world.note(null, () => `an operator lets server ${server.n} continue`);
-      Object.assign(server, { isSuspended: false, isFenced: true });
-      server.wake();
+      server.fence(true);
+      server.unsuspend();
     }
     resumeSuspended(world);
   });

@@ -10,7 +10,8 @@ import {
 } from '../../../src/engines/contract/engine.js';
 import type { EngineKind, EngineSettings, LedKind } from '../../../src/engines/contract/engine-kind.js';
 import { redisKind } from '../../../src/engines/redis/redis-kind.js';
-import type { ModelServer } from '../model/model-server.js';
+import { NO_PROCESS, perform, SUPERSEDED, type ModelServer, type ServerCommand } from '../model/model-server.js';
+import { answerProbe, limitFullSyncs, type Probe } from '../model/replication.js';
 import { hostNumberOf } from './addresses.js';
 import { ServerConnection, type ConnectionOptions, type Failure } from './server-connection.js';
 
@@ -54,36 +55,35 @@ function openEngine(settings: EngineSettings, host: Host): Engine<EngineSettings
 
 function attach(id: ServerId, limits: Limits, host: Host): EngineServer {
   const connection = new ServerConnection({ ...host, server: id });
-  const act = (timeoutMs: number, perform: (server: ModelServer) => ActionResult) =>
-    connection.request(timeoutMs, perform, ({ reason }): ActionResult => ({ isDone: false, reason }));
+  const act = (timeoutMs: number, run: (server: ModelServer) => ActionResult) =>
+    connection.request(timeoutMs, run, ({ reason }): ActionResult => ({ isDone: false, reason }));
+  const send = (timeoutMs: number, command: ServerCommand) => act(timeoutMs, (server) => perform(server, command));
   const limit = (server: ModelServer, waived = 0): ModelServer =>
     Object.assign(server, { replicaRule: { ...limits, minReplicas: limits.minReplicas - waived } });
   return {
     server: id,
     ...probesOf(connection, host),
     promote: ({ timeoutMs, unfences, isReturn = false }) =>
-      act(timeoutMs, (server) => (unfences ? limit(server) : server).promote({ unfences, isReturn })),
-    prepareSource: (timeoutMs) => act(timeoutMs, (server) => server.promote({ unfences: false, isReturn: true })),
-    leave: (timeoutMs) => act(timeoutMs, (server) => server.promote({ unfences: false, isReturn: false })),
+      act(timeoutMs, (server) => perform(unfences ? limit(server) : server, { kind: 'promote', unfences, isReturn })),
+    prepareSource: (timeoutMs) => send(timeoutMs, { kind: 'promote', unfences: false, isReturn: true }),
+    leave: (timeoutMs) => send(timeoutMs, { kind: 'promote', unfences: false, isReturn: false }),
     fence: ({ timeoutMs }) =>
       connection.request(
         timeoutMs,
         (server) => {
-          server.fence(true);
+          perform(server, { kind: 'fence' });
           return { isDone: true, position: server.position, warning: null } as const;
         },
         ({ kind, reason }) => ({ isDone: false, reason, server: kind === 'refused' ? 'gone' : 'silent' }) as const,
       ),
     unfence: ({ timeoutMs, isWanted, waivedReplicas }) =>
       act(timeoutMs, (server) =>
-        isWanted?.() === false
-          ? { isDone: false, reason: 'superseded by a fence' }
-          : limit(server, waivedReplicas).fence(false),
+        isWanted?.() === false ? SUPERSEDED : perform(limit(server, waivedReplicas), { kind: 'unfence' }),
       ),
     dismiss: (timeoutMs) => act(timeoutMs, ({ position }) => ({ isDone: true, position })),
-    follow: (master, { timeoutMs }) => act(timeoutMs, (server) => server.follow(master)),
-    hold: (forMs, timeoutMs) => act(timeoutMs, (server) => server.hold(forMs)),
-    resume: ({ timeoutMs }) => act(timeoutMs, (server) => server.resume()),
+    follow: (master, { timeoutMs }) => send(timeoutMs, { kind: 'follow', master }),
+    hold: (forMs, timeoutMs) => send(timeoutMs, { kind: 'hold', timeoutMs: forMs }),
+    resume: ({ timeoutMs }) => send(timeoutMs, { kind: 'resume' }),
     release: ({ mayUnfence, timeoutMs }) =>
       connection.request(
         timeoutMs,
@@ -101,24 +101,18 @@ function probesOf(
   { servers }: Host,
 ): Pick<EngineServer, 'probe' | 'ping' | 'limitFullSyncs'> {
   let rule: FullSyncRule | null = null;
-  let reportedInstance: string | null = null;
-  const report = (server: ModelServer): ProbeResult => {
-    const replicas = servers.replicasOf(server);
-    const result = server.report(replicas.map(({ id }) => id));
-    if (result.kind !== 'answered') return result;
-    reportedInstance = result.instance;
-    server.limitFullSyncs(
-      rule ?? undefined,
-      replicas.flatMap(({ id, isAwaitingFullSync }) => (isAwaitingFullSync ? id : [])),
-    );
-    return result;
-  };
-  const ping = (server: ModelServer): ProbeResult =>
-    server.instance === reportedInstance && server.fault === null ? { kind: 'alive' } : report(server);
+  const instances = new Map<ServerId, string>();
+  const answer =
+    (depth: Probe['depth']) =>
+    (server: ModelServer): ProbeResult => {
+      const result = answerProbe(servers.byId, server, { depth, instances });
+      if (result.kind === 'answered') limitFullSyncs(servers.byId, server, rule ?? undefined);
+      return result;
+    };
   const failed = ({ kind }: Failure): ProbeResult => ({ kind });
   return {
-    probe: (timeoutMs) => connection.request(timeoutMs, report, failed),
-    ping: (timeoutMs) => connection.request(timeoutMs, ping, failed),
+    probe: (timeoutMs) => connection.request(timeoutMs, answer('report'), failed),
+    ping: (timeoutMs) => connection.request(timeoutMs, answer('ping'), failed),
     limitFullSyncs: (given) => void (rule = given),
   };
 }
@@ -132,18 +126,14 @@ function release(server: ModelServer, mayUnfence: boolean): ReleaseResult {
 
 function processOf(id: ServerId, { owner, servers }: Host): ServerProcess {
   return {
-    inspect: () =>
-      owner.call(1, () => {
-        const { isHung = false, isSuspended = false } = servers.find(id) ?? {};
-        const activity = isHung && !isSuspended ? 'slow-command' : 'unknown';
-        return { activity, isDurable: false, hasUnixSocket: false, ...(isSuspended && { isStopped: true }) } as const;
-      }),
+    inspect: () => owner.call(1, () => ({ ...(servers.find(id)?.inspect() ?? NO_PROCESS), hasUnixSocket: false })),
     signal: (signal) =>
       owner.call(1, (): ActionResult => {
         const server = servers.find(id);
         if (server?.isUp !== true) return { isDone: false, reason: `${id} has no process` };
         if (signal === 'kill') servers.kill(server);
-        else Object.assign(server, { isHung: true, isSuspended: signal === 'suspend' }).wake();
+        else if (signal === 'suspend') server.suspend();
+        else server.unsuspend();
         return { isDone: true, position: null };
       }),
   };

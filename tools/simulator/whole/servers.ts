@@ -1,8 +1,9 @@
-// The model servers of all hosts: their processes, their replication, and the writes of their clients.
+// The model servers beside whole monitors: how they are started and killed, who reaches them, and their clients.
 
 import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { holds, type Mark } from '../model/lineage.js';
 import { ModelServer } from '../model/model-server.js';
+import { replicate, type ServersById } from '../model/replication.js';
 import type { Medium } from './sockets.js';
 
 const WRITE_BYTES = 30;
@@ -18,6 +19,10 @@ export class Servers {
 
   constructor(medium: Medium) {
     this.#medium = medium;
+  }
+
+  get byId(): ServersById {
+    return this.#servers;
   }
 
   /** Starts a stock server without data: a replica of `follows`, or else a master. */
@@ -41,7 +46,7 @@ export class Servers {
     return [...this.#servers.values()];
   }
 
-  /** Like SIGKILL. The data stay, as if they had just been saved. */
+  /** Like SIGKILL. The requests in its backlog are refused. The data stay, as if they had just been saved. */
   kill(server: ModelServer): void {
     Object.assign(server, { isUp: false, isSuspended: false });
     server.wake();
@@ -60,9 +65,9 @@ export class Servers {
     return () => listeners.delete(listener);
   }
 
-  /** Whether a client on another host, or a replica, gets through to the server. */
+  /** Whether a client on another host gets through to the server. */
   isOpenTo(from: number, server: ModelServer): boolean {
-    return this.#medium.network.reaches(from, server.n) && !server.isBlocked && server.now < server.passesUntilMs;
+    return this.#medium.network.reaches(from, server.n) && !server.isFilteredAt(server.now);
   }
 
   /** Whether a monitor gets through to the server. Its own one is exempt from a block, but not from the watchdog. */
@@ -85,19 +90,9 @@ export class Servers {
     return holds(lineages, offset, write);
   }
 
-  /** The servers that are connected to this master as its replicas. */
-  replicasOf(master: ModelServer): readonly ModelServer[] {
-    return this.all().filter((each) => each.master === master.id && each.isUp && this.isOpenTo(each.n, master));
-  }
-
   /** Brings all servers to the present time. */
   replicate(): void {
-    const nowMs = this.#medium.clock.nowMs();
-    for (const server of this.#servers.values()) server.now = nowMs;
-    for (const server of this.#servers.values()) {
-      const upstream = server.master === null ? undefined : this.#servers.get(server.master);
-      const isStreamed = upstream !== undefined && this.isOpenTo(server.n, upstream);
-      server.replicate(isStreamed ? upstream : null);
-    }
+    const { clock, network } = this.#medium;
+    replicate(this.#servers, network, clock.nowMs(), () => true);
   }
 }

@@ -14,7 +14,8 @@ import {
 } from '../../../sentinel/index.js';
 import { worldTime, type Host } from '../model/host.js';
 import { commonOffset } from '../model/lineage.js';
-import { perform, type ModelAction, type ModelServer } from '../model/model-server.js';
+import { perform, SUPERSEDED, type ModelAction, type ModelServer } from '../model/model-server.js';
+import { answerProbe, limitFullSyncs } from '../model/replication.js';
 import type { Cluster } from '../model/cluster.js';
 import { escalate, maybeReadmit, type ProcessContext } from './server-process.js';
 import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous-replication.js';
@@ -43,9 +44,9 @@ export function probe(host: Host, effect: ProbeEffect, context: EffectContext): 
   const respond = (): void => {
     if (host.incarnation !== incarnation) return;
     if (host.n === server.n) maybeReadmit(server);
-    const result = answerOf(host, server, { depth, report: server.report(replicasOf(cluster, server)) });
+    const result = answerProbe(cluster.servers, server, { depth, instances: host.instances });
     if (!cluster.network.reaches(host.n, server.n)) return timeOut();
-    if (depth === 'report' && result.kind === 'answered') server.limitFullSyncs(fullSync, waitingFor(cluster, server));
+    if (depth === 'report' && result.kind === 'answered') limitFullSyncs(cluster.servers, server, fullSync);
     context.later(host, delayMs / 2, () => finish(result));
   };
   if (!cluster.network.reaches(host.n, server.n)) return timeOut();
@@ -135,8 +136,6 @@ const always = (): boolean => true;
 /** A host's files and processes are out of reach of other hosts. */
 const NOT_LOCAL: ActionResult = { isDone: false, reason: 'only the local monitor can do that' };
 
-const SUPERSEDED: ActionResult = { isDone: false, reason: 'superseded by a fence' };
-
 /**
  * The results if the server has exited; its next process never sees these commands. A fence succeeds, because a dead
  * process accepts no writes.
@@ -196,19 +195,6 @@ export function moveVirtualAddress(
   cluster.scheduler.later(CHANGE_MS, execute);
 }
 
-/** A ping is answered with `alive` if the monitor already has a report from this instance. */
-function answerOf(
-  host: Host,
-  { id }: ModelServer,
-  asked: Pick<ProbeEffect, 'depth'> & { report: ProbeResult },
-): ProbeResult {
-  const { depth, report } = asked;
-  if (report.kind !== 'answered') return report;
-  const isKnown = host.instances.get(id) === report.instance;
-  host.instances.set(id, report.instance);
-  return depth === 'ping' && isKnown ? { kind: 'alive' } : report;
-}
-
 /** Polls the witnesses until the successor has the writes of enough of them. */
 function gather(check: WitnessCheck, context: EffectContext, goal: WitnessGoal): void {
   const { cluster, host, covered } = check;
@@ -252,15 +238,6 @@ function timeoutOf(host: Host, action: ModelAction): number {
 
 function latencyMs(cluster: Cluster, host: Host, server: ModelServer): number {
   return host.n === server.n ? 1 : cluster.network.latencyMs();
-}
-
-function replicasOf(cluster: Cluster, master: ModelServer): readonly ServerId[] {
-  if (master.role !== 'master') return [];
-  return [...cluster.servers.values()].filter((each) => each.master === master.id && each.isUp).map((each) => each.id);
-}
-
-function waitingFor({ servers }: Cluster, master: ModelServer): readonly ServerId[] {
-  return [...servers.values()].flatMap((each) => (each.isAwaitingFullSync && each.master === master.id ? each.id : []));
 }
 
 function serverOf(cluster: Cluster, id: ServerId): ModelServer {

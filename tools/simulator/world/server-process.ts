@@ -3,7 +3,7 @@
 import type { ActionResult, Input, LastResort, ServerId } from '../../../sentinel/index.js';
 import type { Cluster } from '../model/cluster.js';
 import type { Host } from '../model/host.js';
-import type { ModelServer } from '../model/model-server.js';
+import { NO_PROCESS, type ModelServer } from '../model/model-server.js';
 
 /** What these effects need from the monitor's process. */
 export interface ProcessContext {
@@ -15,24 +15,13 @@ export interface ProcessContext {
 }
 
 export function inspect(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
-  const server = cluster.servers.get(id);
-  const work = (server?.snapshotOffset ?? null) === null ? 'slow-command' : 'shutting-down';
-  const activity = server?.isHung === true && !server.isSuspended ? work : 'unknown';
-  const process = {
-    activity,
-    isBlockable: cluster.hasWatchdog,
-    isDurable: false,
-    ...(server?.isSuspended === true && { isStopped: true as const }),
-  } as const;
+  const seen = cluster.servers.get(id)?.inspect() ?? NO_PROCESS;
+  const process = { ...seen, isBlockable: cluster.hasWatchdog };
   later(host, 1, () => feed(host, { kind: 'inspected', server: id, process }));
 }
 
 export function wake(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
-  const server = cluster.servers.get(id);
-  if (server?.isSuspended === true) {
-    server.isSuspended = false;
-    server.wake();
-  }
+  cluster.servers.get(id)?.unsuspend();
   later(host, 1, () => feed(host, { kind: 'performed', action: 'wake', server: id, result: DONE }));
 }
 
@@ -54,7 +43,7 @@ export function escalate(
   if (lastResort === 'kill') {
     server.onDestroy?.('a kill');
     killServer(server);
-  } else Object.assign(server, { isHung: true, isSuspended: true });
+  } else server.suspend();
   return { ...DONE, process: lastResort === 'kill' ? 'killed' : 'suspended' };
 }
 

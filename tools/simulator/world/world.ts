@@ -20,6 +20,7 @@ import { newHost, type Clock, type Host } from '../model/host.js';
 import { ModelServer } from '../model/model-server.js';
 import { isListed, newestGroupState } from '../model/voters.js';
 import { Network } from '../model/network.js';
+import { replicate } from '../model/replication.js';
 import { Processes } from './processes.js';
 import { combineObservers, type BreakableRule, type Observer, type Observers, type Cluster } from '../model/cluster.js';
 import type { Answer } from '../../../src/texts/refusals.js';
@@ -264,17 +265,10 @@ export class World implements Cluster {
   }
 
   #replicate(): void {
-    for (const server of this.servers.values()) {
-      server.now = this.now;
-      if (this.hasWatchdog) this.network.blockPort(server.n, server.isBlocked || this.now >= server.passesUntilMs);
-    }
+    const { servers, network, now } = this;
+    if (this.hasWatchdog) for (const server of servers.values()) network.blockPort(server.n, server.isFilteredAt(now));
     const groupState = newestGroupState(this);
-    for (const server of this.servers.values()) {
-      if (server.role === 'master') continue;
-      const upstream = server.master === null ? undefined : this.servers.get(server.master);
-      const isStreamed = upstream !== undefined && this.network.streams(server.n, upstream.n, server.isLinked);
-      server.replicate(isStreamed ? upstream : null, isListed(groupState, server));
-    }
+    replicate(servers, network, now, (server) => isListed(groupState, server));
   }
 }
 
