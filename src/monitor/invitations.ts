@@ -11,19 +11,23 @@ import {
   type OfferDocument,
 } from '../api/join.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import { whyUnreachable } from '../platform/endpoint/reachability.js';
+import { probePort } from '../platform/endpoint/reachability.js';
+import type { Tcp } from '../platform/endpoint/tcp.js';
 import { AppError } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { JsonFile } from '../platform/files/json-file.js';
 import type { Log } from '../platform/log.js';
 import { seal } from '../platform/seal.js';
 import { constantTimeEqual } from '../platform/secrets.js';
+import type { Timers } from '../platform/timers.js';
 import { isoTime } from '../platform/values/times.js';
 import type { Keyring } from '../store/keyring.js';
 
 export interface InvitationsOptions {
   readonly file: string;
   readonly fs: FileSystem;
+  readonly tcp: Tcp;
+  readonly timers: Timers;
   readonly members: () => MembersDocument;
   /** The hosts whose monitors are connected. */
   readonly running: () => string[];
@@ -86,7 +90,7 @@ export class Invitations {
     if (step === 'reserve') this.#reserve(invitation, host);
     if (step === 'finish') this.#count(invitation, host);
     const probes = (step === 'probe' ? ports : []).map(async (port) => {
-      const reason = await whyUnreachable({ host, port });
+      const reason = await probePort({ host, port }, this.#options);
       return reason === null ? [] : { port, reason };
     });
     const offer: Offer = {

@@ -8,8 +8,10 @@ import type { JoinControl } from '../api/supervisor.js';
 import type { Members } from '../config/cluster/proposal.js';
 import { isTakeoverOver } from '../config/takeover.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
+import type { Tcp } from '../platform/endpoint/tcp.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import type { Log } from '../platform/log.js';
+import type { Timers } from '../platform/timers.js';
 import type { Cluster } from './cluster.js';
 import type { Credentials } from './credentials.js';
 import type { TrackedFile } from './host-file.js';
@@ -24,6 +26,8 @@ export interface JoiningOptions {
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
   readonly fs: FileSystem;
+  readonly tcp: Tcp;
+  readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;
 }

@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import { invitationId, joinProof, type JoinRequest } from '../../../src/api/join.js';
 import { Invitations } from '../../../src/monitor/invitations.js';
+import { nodeTcp } from '../../../src/platform/endpoint/tcp.js';
 import { errorMessage } from '../../../src/platform/errors.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { createSealKey } from '../../../src/platform/seal.js';
+import { systemTimers } from '../../../src/platform/timers.js';
 import { useTempDirectory } from '../platform/temp-directory.js';
 
 const KEY = '5e'.repeat(32);
@@ -19,6 +21,8 @@ describe('an invitation for two hosts', () => {
   function open(): Invitations {
     return new Invitations({
       fs: nodeFileSystem,
+      tcp: nodeTcp,
+      timers: systemTimers,
       file: at('invitations.json'),
       members: () => ({ hosts: members.map((host) => `${host}:26379`), servers: {}, admissions: [] }),
       running: () => running,
