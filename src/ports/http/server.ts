@@ -15,7 +15,7 @@ import { createApp, refuseRequest, type AppOptions } from './app.js';
 import { HttpConnection } from './connection.js';
 import { PendingConnections, ReplayCache } from './replay-cache.js';
 
-export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
+export interface HttpServerOptions extends AppOptions {
   readonly host: string;
   /** 0 selects a free port; see `HttpServer.port`. */
   readonly port: number;
@@ -24,7 +24,6 @@ export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   readonly limits: ClientLimits;
   /** The file descriptors that the groups do not need. */
   readonly spareDescriptors?: () => number;
-  readonly nowUnixMs?: () => number;
   readonly tcp: Tcp;
 }
 
@@ -38,11 +37,8 @@ export interface HttpServer {
 }
 
 export function createHttpServer(given: HttpServerOptions): HttpServer {
-  const { host, port, nowUnixMs = Date.now, tcp, ...options } = given;
-  const server = createServer(
-    { ...LIMITS, noDelay: false, requireHostHeader: false },
-    createApp({ ...options, nowUnixMs }),
-  );
+  const { host, port, tcp, ...options } = given;
+  const server = createServer({ ...LIMITS, noDelay: false, requireHostHeader: false }, createApp(options));
   server.maxHeadersCount = 64;
   const closeConnections = interceptConnections(server, given);
   server.on('clientError', (cause, socket) => handleClientError(cause, socket, options.limits));

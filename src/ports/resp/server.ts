@@ -50,7 +50,7 @@ export interface RespServerOptions {
   readonly audit: Audit;
   readonly log: Log;
   readonly timers: Timers;
-  readonly nowUnixMs?: () => number;
+  readonly nowUnixMs: () => number;
   readonly tcp: Tcp;
   /** Concurrent connections, in total and per sender. */
   readonly maxClients?: number;
@@ -151,7 +151,7 @@ export class RespServer {
 }
 
 function createContext(options: RespServerOptions, port: () => number): Context {
-  const { timers, nowUnixMs = Date.now, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
+  const { timers, nowUnixMs, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
   const nowMs = (): number => timers.nowMs();
   const viewed = { supervisor: options.supervisor, unixNowMs: nowUnixMs };
   return {

@@ -28,6 +28,7 @@ export async function startTestServer(changes: TestOptions = {}): Promise<TestSe
   const clients: WireClient[] = [];
   const server = new RespServer({
     tcp: nodeTcp,
+    nowUnixMs: Date.now,
     ...reception,
     supervisor,
     host: '127.0.0.1',
