@@ -199,7 +199,8 @@ export class GroupBuilder {
       if (!this.#shared.has(name)) this.#shared.set(name, open());
       return this.#shared.get(name) as T;
     };
-    return { address, directory: dirname(stateFile), group, log: this.#options.log, shared };
+    const { fs, log } = this.#options;
+    return { address, directory: dirname(stateFile), fs, group, log, shared };
   }
 
   #deviceProgram(device: string): WatchdogProgram {
@@ -337,6 +338,7 @@ function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: 
     portBlock: dependencies.portBlock,
     hasPacketFilter: dependencies.hasPacketFilter,
     nowUnixMs: options.nowUnixMs,
+    uptimeAfter: options.uptimeAfter,
     watchdogs: dependencies.watchdogs,
     isBusy: options.isBusy,
     openProcesses: () => dependencies.programs('quorate-process'),

@@ -3,6 +3,7 @@
 
 import type * as z from 'zod/mini';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { AuditPace } from './audit-pace.js';
@@ -169,6 +170,7 @@ export interface Home {
   readonly address: string;
   /** The monitor's own `data_dir`. */
   readonly directory: string;
+  readonly fs: FileSystem;
   readonly group: string;
   readonly log: Log;
   /** For servers that only their local monitor can query. */

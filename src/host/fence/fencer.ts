@@ -28,6 +28,8 @@ export interface FencerOptions extends Resolving {
   readonly timers: Timers;
   readonly log: Log;
   readonly nowUnixMs: () => number;
+  /** A deadline for `quorate-process`, in seconds since boot. */
+  readonly uptimeAfter: (afterMs: number) => string;
   readonly portBlock: PortBlock;
   /** Whether a port block keeps out every TCP client. False without nftables, and on loopback addresses. */
   readonly hasPacketFilter: boolean;
@@ -170,7 +172,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
 }
 
 function singleProcessOf(
-  { openProcesses, resolver, timers }: FencerOptions,
+  { openProcesses, resolver, timers, uptimeAfter }: FencerOptions,
   engineServer: EngineServer,
 ): ServerProcess | null {
   if (engineServer.onProcess === undefined) return null;
@@ -178,7 +180,7 @@ function singleProcessOf(
     const command = ['systemctl', 'show', '--property=ActiveState', '--value', '--', unit];
     return (await runToEnd({ command, timeoutMs, timers, output: 'keep' })).output?.trim() === 'deactivating';
   };
-  const single = new SingleProcess(engineServer.server, { open: openProcesses, resolver, isStopping });
+  const single = new SingleProcess(engineServer.server, { open: openProcesses, resolver, uptimeAfter, isStopping });
   engineServer.onProcess((processId) => single.learn(processId));
   return single;
 }

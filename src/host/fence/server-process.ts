@@ -5,12 +5,13 @@ import type { ServerProcess } from '../../engines/contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { uptimeAfter } from '../../platform/processes/uptime.js';
 import { outcomeOf, skipped, type FenceOutcome } from './method.js';
 
 export interface SingleProcessOptions extends Resolving {
   /** Starts `quorate-process`, and always returns the same program. */
   readonly open: () => LineCoprocess;
+  /** A deadline for the program, in seconds since boot. */
+  readonly uptimeAfter: (afterMs: number) => string;
   /** Whether systemd is stopping this unit. */
   readonly isStopping: (unit: string, timeoutMs: number) => Promise<boolean>;
 }
@@ -63,7 +64,7 @@ export class SingleProcess implements ServerProcess {
   }
 
   async #ask(verb: string, timeoutMs: number): Promise<FenceOutcome> {
-    const { open, resolver } = this.#options;
+    const { open, resolver, uptimeAfter } = this.#options;
     if (!this.#isOwn && !isThisHost(splitAddress(this.#server).host, resolver))
       return skipped('it is not on this host');
     const request = `${verb} ${listenerOf(this.#server, resolver?.self)} ${this.#processId} ${uptimeAfter(timeoutMs)}`;

@@ -5,7 +5,9 @@ import { serverId } from '../../../sentinel/index.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { createFencer } from '../../../src/host/fence/fencer.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { createCoprocessPool } from '../../../src/platform/processes/coprocess.js';
+import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 
@@ -18,7 +20,7 @@ const engine = createRedisEngine({
   auth: { user: null, password: null },
   tls: null,
   replicaTimeoutSeconds: 10,
-  home: { directory, group: 'telemetry', log },
+  home: { directory, fs: nodeFileSystem, group: 'telemetry', log },
   clientName: 'quorate-test',
   timers: systemTimers,
 });
@@ -30,6 +32,7 @@ const fencer = createFencer({
   hasPacketFilter: true,
   timers: systemTimers,
   nowUnixMs: Date.now,
+  uptimeAfter,
   log,
   onFenceAttempt: ({ method, result }) => console.log(`${method} ${result}`),
   openProcesses: () => programs('quorate-process'),

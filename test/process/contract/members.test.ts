@@ -13,6 +13,7 @@ import { commandKind } from '../../../src/engines/command/command-kind.js';
 import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { memberSocketOf } from '../../../src/engines/member/member-socket.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { ROOT } from '../../../tools/root.js';
 import { freshHost } from '../../kit/servers/loopback.js';
@@ -129,7 +130,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   const add = async (first: (server: EngineServer) => Promise<ActionResult>): Promise<Started> => {
     directory ??= mkdtempSync(join(tmpdir(), 'quorate-members-'));
     const id = serverId(`${freshHost()}:2049`);
-    const home = { address: hostOf(id), directory, group: hostOf(id), log: listLog([]) };
+    const home = { address: hostOf(id), directory, fs: nodeFileSystem, group: hostOf(id), log: listLog([]) };
     const engine = kind.open({ ...settings, servers: [id] }, { ...caller, home });
     await engine.start?.();
     engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasGroupState: true, mayHaveUnfenced: false });

@@ -8,6 +8,7 @@ import { createPortBlock } from '../../../src/host/fence/port-block.js';
 import type { FenceAttempt } from '../../../src/host/fence/method.js';
 import { createCoprocessPool, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
+import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import type { RedisProcess } from '../../kit/servers/redis-server.js';
 import { listLog } from '../../kit/list-log.js';
@@ -61,6 +62,7 @@ export class FencerBed {
       hasPacketFilter: nftables !== WITHOUT_NFTABLES,
       timers: systemTimers,
       nowUnixMs: Date.now,
+      uptimeAfter,
       log,
       onFenceAttempt: (report) => this.reports.push(report),
       openProcesses: () => createCoprocessPool({ timers: systemTimers, log })('quorate-process'),

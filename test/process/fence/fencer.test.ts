@@ -71,7 +71,7 @@ describe('the fencer', () => {
     const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const whileSaving: string[] = [];
     const rename: typeof nodeFileSystem.rename = async (from, to) => {
-      whileSaving.push(await limitsOf(server));
+      if (to.endsWith('limits.json')) whileSaving.push(await limitsOf(server));
       await nodeFileSystem.rename(from, to);
     };
     const { toServer } = await bed.start(server, { ...nodeFileSystem, rename });

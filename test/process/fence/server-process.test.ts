@@ -4,6 +4,7 @@ import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { SingleProcess } from '../../../src/host/fence/server-process.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
+import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { done } from '../../kit/contract/engine-contract.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -20,7 +21,7 @@ describe('the process of a server', () => {
   afterEach(() => program.close());
 
   const processOf = (server: ServerId) =>
-    new SingleProcess(server, { open: () => program, isStopping: async () => false });
+    new SingleProcess(server, { open: () => program, uptimeAfter, isStopping: async () => false });
   const kill = async (its: SingleProcess, timeoutMs: number) => {
     const result = await its.signal('kill', timeoutMs);
     if (result.isDone) return { result: 'done', detail: result.text };

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import { IdentityCheck, REFUSED, UNIDENTIFIED } from '../../../src/engines/contract/identity-check.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { listLog } from '../../kit/list-log.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
@@ -14,7 +15,10 @@ describe('the identity check of a server on a named host', () => {
 
   beforeEach(async () => {
     const relay = { ask: () => Promise.resolve(witness && { [DB2]: witness }), serve: () => undefined };
-    check = new IdentityCheck({ home: { address: 'db1', directory: '', group: 'g', log: listLog([]), relay }, timers });
+    check = new IdentityCheck({
+      home: { address: 'db1', directory: '', fs: nodeFileSystem, group: 'g', log: listLog([]), relay },
+      timers,
+    });
     const voters = ['db1', 'db2', '10.0.0.3'].map((host) => monitorId(`${host}:26379`));
     check.noteGroup({ servers: [DB2, UNMONITORED, NUMERIC], voters, master: DB2 });
     check.noteLease({ untilMs: 0, hasGroupState: true, mayHaveUnfenced: false });

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { ServerId } from '../../../../sentinel/index.js';
-import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import { JsonFile } from '../../../platform/files/json-file.js';
 import type { RedisLink } from '../connection/link.js';
 import { isForbidding, settingOf } from '../connection/reply.js';
@@ -30,10 +29,10 @@ export class FoundSettings {
   readonly #file: JsonFile<Record<string, Settings>>;
   readonly #known: Record<string, Settings>;
 
-  constructor({ directory, log }: LimitsFileOptions) {
+  constructor({ directory, fs, log }: LimitsFileOptions) {
     const file = join(directory, 'settings.json');
     const onError = (err: unknown) => log.warn({ file, err }, 'cannot save the original settings');
-    this.#file = new JsonFile({ fs: nodeFileSystem, file, schema: fileSchema, onError });
+    this.#file = new JsonFile({ fs, file, schema: fileSchema, onError });
     this.#known = this.#file.read() ?? {};
   }
 

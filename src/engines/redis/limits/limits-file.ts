@@ -8,14 +8,14 @@ import type { WriteLimits } from './write-limits.js';
 import { errorCode } from '../../../platform/errors.js';
 import type { Log } from '../../../platform/log.js';
 import { DurableFile } from '../../../platform/files/durable-file.js';
-import { nodeFileSystem, type FileSystem } from '../../../platform/files/file-system.js';
+import type { FileSystem } from '../../../platform/files/file-system.js';
 import { CoalescingWriter } from '../../../platform/files/coalescing-writer.js';
 import * as z from 'zod/mini';
 
 export interface LimitsFileOptions {
   readonly directory: string;
   readonly log: Log;
-  readonly fs?: FileSystem;
+  readonly fs: FileSystem;
 }
 
 export interface LimitsFile {
@@ -38,7 +38,7 @@ export interface SavedLimits {
  * on the next save; until then the configured limits apply.
  */
 export async function createLimitsFile(options: LimitsFileOptions): Promise<LimitsFile> {
-  const { directory, log, fs = nodeFileSystem } = options;
+  const { directory, log, fs } = options;
   const file = join(directory, 'limits.json');
   const known = await readLimits(fs, file, log);
   let written = copyOf(known);

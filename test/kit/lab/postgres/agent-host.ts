@@ -23,6 +23,7 @@ import {
 import { startProcess, type ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { signal } from '../../../../src/engines/postgres/agent/server/processes.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../wait-for.js';
 import { warningsOn } from './postgres-lab.js';
@@ -220,6 +221,7 @@ export class AgentHost implements ContractServer {
     return {
       address: this.#location.address,
       directory: join(this.#location.dir, 'quorate'),
+      fs: nodeFileSystem,
       group: GROUP,
       log: listLog([]),
     };

@@ -6,6 +6,7 @@ import { splitEntry } from '../../../../src/config/cluster/document.js';
 import { loadConfig } from '../../../../src/config/load.js';
 import { serviceKind } from '../../../../src/engines/checked/checked-kind.js';
 import { CHECK_KEYS } from '../../../../src/engines/checked/health-check.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { listLog } from '../../../kit/list-log.js';
 
@@ -14,7 +15,7 @@ const [LOCAL, OTHER] = [serverId('127.0.0.1:1'), serverId('127.0.0.2:1')];
 
 async function probe(check: object, master = OTHER, more = {}) {
   const engineKeys = { check: CHECK_KEYS.check.parse({ timeout: '1m', ...check }) };
-  const home = { address: '127.0.0.1', directory: '/', group: 'proxy', log: listLog([]) };
+  const home = { address: '127.0.0.1', directory: '/', fs: nodeFileSystem, group: 'proxy', log: listLog([]) };
   const servers = [LOCAL, OTHER];
   const engine = serviceKind.open(
     { auth: null, tls: null, engineKeys, servers, ...more },

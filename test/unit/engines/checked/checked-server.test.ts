@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { CheckedServer } from '../../../../src/engines/checked/checked-server.js';
 import type { Health } from '../../../../src/engines/checked/health-check.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { listLog } from '../../../kit/list-log.js';
 
@@ -14,7 +15,7 @@ function reportsAfter(...results: Health[]): Promise<readonly string[]> {
   return new Promise((resolve) => {
     const server = serverId('10.0.0.5:80');
     const reports: Promise<string>[] = [];
-    const home = { address: '10.0.0.5', directory: '/', group: 'proxy', log: listLog([]) };
+    const home = { address: '10.0.0.5', directory: '/', fs: nodeFileSystem, group: 'proxy', log: listLog([]) };
     const onChange = (): void => void reports.push(local.readState(1000).then(({ kind }) => kind));
     const end = (): Health => (local.close(), resolve(Promise.all(reports)), HEALTHY);
     const local = new CheckedServer(
