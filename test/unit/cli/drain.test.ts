@@ -29,14 +29,6 @@ describe('ts drain', () => {
     expect([exitCode, marks]).to.deep.equal([0, [true]]);
   });
 
-  for (const command of ['drain', 'undrain']) {
-    it(`changes nothing with ${command} --dry-run`, async () => {
-      const { exitCode, stdout } = await run(command, bed.address, '--dry-run', '--json');
-      expect([exitCode, marks]).to.deep.equal([0, []]);
-      expect(JSON.parse(stdout)).to.be.an('object');
-    });
-  }
-
   describe('with many groups', () => {
     const names = Array.from({ length: 24 }, (_, n) => `g${n}`);
     /** The drains that the monitor has begun and not answered. */

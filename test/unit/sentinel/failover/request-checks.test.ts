@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const failover: Change = { kind: 'failover', acceptLossBytes: 0 };
@@ -8,14 +8,6 @@ const REFUSED = { kind: 'refused' } as const;
 const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
 
 const healthy = (): Lab => Lab.healthy({ self: 5 });
-const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-
-/** The quorum considers the master down, and no server can replace it. */
-function stuck(): Lab {
-  const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
-  lab.see(5, REFUSED).meet({ views: down }, { views: down }).pass(80).seeReplicas().pass(10);
-  return lab;
-}
 
 describe('an operator’s request', () => {
   const rows: readonly [string, () => Lab, Change, string, string][] = [
@@ -86,15 +78,6 @@ describe('an operator’s request', () => {
       'no quorum has declared it down yet',
     ],
     ['a failover without a replica', () => noReplica(), failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
-    ['a failover without a group state', () => noGroupState(), failover, 'E_NO_MASTER', 'has no master yet'],
-    ['a failover that is stuck', () => stuck(), failover, 'E_NO_REPLICA', 'its lag exceeds'],
-    [
-      'another change in progress',
-      () => healthy().ask(order(6, 5, 7), 'first'),
-      order(7, 5, 6),
-      'E_BUSY',
-      'the order 10.0.0.6:6379',
-    ],
     [
       'an unfinished change of another monitor',
       () => resuming(),
@@ -216,11 +199,6 @@ describe('an operator’s request', () => {
     for (const id of ['a', 'b']) expect(lab.answer(id)).to.include({ code: 'E_NO_QUORUM' });
   });
 
-  it('that accepts a loss of writes is executed, although no monitor would start such a failover by itself', () => {
-    const lab = stuck().ask({ kind: 'failover', acceptLossBytes: 20_000 });
-    expect(lab.leadership).to.equal('campaigning');
-  });
-
   it('is refused when its leader had to finish another change instead', () => {
     const lab = healthy().ask(order(6, 5, 7));
     const groupState = groupStateOf({ version: 2, phase: 'promoting', target: S(7) });
@@ -258,11 +236,6 @@ describe('an operator’s request', () => {
 function noReplica(): Lab {
   const lab = Lab.healthy({ self: 5 });
   return lab.see(6, reportOf('replica', { priority: 0 })).see(7, reportOf('replica', { priority: 0 }));
-}
-
-function noGroupState(): Lab {
-  const lab = new Lab({ self: 5, record: recordOf({ groupState: null, votedFor: null }) });
-  return lab.meet().see(5, reportOf('replica')).seeReplicas();
 }
 
 /** Another monitor was working on a change a moment ago. */

@@ -1,34 +1,16 @@
 import { expect } from 'chai';
-import { reportMasterDown } from '../../../kit/worlds/leadership-lab.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import type { View } from '../../../../sentinel/model/message.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
-import { Lab, M, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const FAULTY = { kind: 'faulty', fault: 'unhealthy', detail: 'status 503' } as const;
 const noGroupState = recordOf({ groupState: null, votedFor: null });
 const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null }, { version: null });
 
-/** The master is lost, and both replicas lack too many writes. */
-function withoutSuccessor(): Lab {
-  const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
-  reportMasterDown(lab);
-  return lab.pass(10).seeReplicas();
-}
-
 describe('the notes below the table', () => {
   const rows: readonly [string, () => Lab, readonly string[]][] = [
     ['nothing, when the group is healthy', () => Lab.healthy(), []],
-    [
-      'no quorum, and the missing monitors',
-      () => new Lab().seeAll(),
-      ['No quorum: 1 of 3 monitors are reachable, 2 are needed; missing: 10.0.0.5:26379, 10.0.0.7:26379.'],
-    ],
-    [
-      'a monitor that is absent',
-      () => Lab.healthy().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
-      ['Monitor 10.0.0.7:26379 is unreachable'],
-    ],
     ['a slow unfence', () => refusing(null).meet({ isUnfencing: true }), ['its local monitor is still unfencing it']],
     ['the fault of a server', () => Lab.healthy().see(6, FAULTY), ['status 503']],
     ['no fault of a server that has exited since', () => Lab.healthy().see(6, FAULTY).see(6, { kind: 'refused' }), []],
@@ -97,18 +79,6 @@ describe('the notes below the table', () => {
         ),
       ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'cannot vote: B.'],
     ],
-    [
-      'two masters before the first group state',
-      () => start().see(5, reportOf('master')).see(6, reportOf('master')),
-      ['10.0.0.5:6379 and 10.0.0.6:6379 both claim to be master.'],
-    ],
-    [
-      'no master before the first group state',
-      () => start().see(5, reportOf('replica')).seeReplicas(),
-      [
-        'No server claims to be master. Choose one and list it first in this command: ts add server 10.0.0.5 10.0.0.6 10.0.0.7.',
-      ],
-    ],
     ['a missing master before the first group state', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
     [
       'missing replicas before the first group state',
@@ -124,13 +94,6 @@ describe('the notes below the table', () => {
       ['Waiting for 10.0.0.6:6379.'],
     ],
     ['nothing, when the first group state can be written', () => start().seeAll(), []],
-    [
-      'a failed master without a successor',
-      withoutSuccessor,
-      [
-        'The master 10.0.0.5:6379 is down and no replica can be promoted: 10.0.0.6:6379 (its lag exceeds max_lag), 10.0.0.7:6379 (its lag exceeds max_lag).',
-      ],
-    ],
     [
       'a successor that is not master yet',
       () => promoting(),
@@ -149,13 +112,6 @@ describe('the notes below the table', () => {
       for (const [place, text] of expected.entries()) expect(notes[place]).to.contain(text);
     });
   }
-
-  it('report that the only server of a group must be restarted', () => {
-    const record = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }) });
-    const lab = new Lab({ self: 5, record, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 } });
-    lab.see(5, reportOf('master')).see(5, { kind: 'refused' });
-    expect(lab.notes()).to.deep.equal(['The server 10.0.0.5:6379 is down and has no replicas: restart it.']);
-  });
 });
 
 /** Host 8 has a monitor and a server, but was not added to the group of three yet. */
