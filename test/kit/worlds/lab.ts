@@ -3,11 +3,12 @@
 
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
 import { stepLiveness, type LivenessInput } from '../../../sentinel/members/liveness.js';
+import type { Action, ActionResult } from '../../../sentinel/model/action.js';
 import { smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { epoch, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
-import type { Heartbeat, Load, Message, View } from '../../../sentinel/model/message.js';
+import type { Heartbeat, Load, Message, View, Vote } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
 import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
@@ -67,6 +68,20 @@ export function viewOf(server: ServerId, change: Partial<View> = {}): View {
   return { server, ...fine, ...rest, ...change };
 }
 
+/** How a peer sees two healthy replicas, and server 5 with these changes. */
+export function viewsWith(change: Partial<View>): readonly View[] {
+  return [viewOf(S(5), change), viewOf(S(6)), viewOf(S(7))];
+}
+
+/** The views of a peer that finds the process of server 5 gone. */
+export const MASTER_DOWN = viewsWith({ isDown: true, evidence: 'refused' });
+
+/** A granted vote of a monitor that has promised this epoch. */
+export function voteOf(promised: Epoch, change: Partial<Vote> = {}): Vote {
+  const nothing = { refusal: null, freeInMs: 0, groupState: null, highWaterMark: null };
+  return { kind: 'vote', epoch: promised, promised, isGranted: true, ...nothing, ...change };
+}
+
 /** The heartbeat fields of a monitor with no lease and no notes about virtual addresses. */
 export const NO_LEASE = {
   lease: null,
@@ -80,7 +95,7 @@ export const NO_LEASE = {
 } as const;
 
 export function heartbeatOf(change: Partial<Heartbeat> = {}): Heartbeat {
-  const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7))];
+  const views = viewsWith({ role: 'master', follows: null });
   const version = { epoch: E(1), version: 1 };
   const quick = { kind: 'heartbeat', seq: 7, everyMs: 0, echoes: [], diskMs: 0, withdrawals: 0, master: S(5) } as const;
   return {
@@ -153,6 +168,12 @@ export class Lab {
     return this;
   }
 
+  /** Advances time while the servers keep responding, but no peer does. */
+  passWithoutVoters(ms: number): this {
+    for (let left = ms; left > 0; left -= 50) this.pass(50).answerProbes();
+    return this;
+  }
+
   /** For the heartbeat of a peer that has received all of this monitor's. */
   echo(): Pick<Heartbeat, 'echoes'> {
     const { config, pace } = this.state;
@@ -188,6 +209,26 @@ export class Lab {
 
   hear(n: number, message: Message): this {
     return this.feed({ kind: 'received', from: M(n), message });
+  }
+
+  /** Monitor `n` sends a group state without a write. */
+  learn(n: number, groupState: GroupState): this {
+    return this.hear(n, { kind: 'groupState', groupState });
+  }
+
+  /** Monitor 6 grants the latest request for a lease. */
+  grantLease(): this {
+    return this.meet().hear(6, { kind: 'leased', seq: this.state.pace.seq });
+  }
+
+  /** Monitor `n` closes its link, as it does when its process exits. */
+  lose(n: number): this {
+    return this.feed({ kind: 'unlinked', peer: M(n), isClosed: true });
+  }
+
+  /** An action on server `n` ends. */
+  performed(action: Action, n: number, result: ActionResult = { isDone: true, position: null }): this {
+    return this.feed({ kind: 'performed', action, server: S(n), result });
   }
 
   see(n: number, result: ProbeResult): this {

@@ -1,7 +1,19 @@
 // Drives a `Lab` into each state of leadership.
 
 import type { LeadershipState } from '../../../sentinel/state/leadership.js';
-import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf, type LabOptions } from './lab.js';
+import {
+  E,
+  Lab,
+  S,
+  at,
+  heartbeatOf,
+  recordOf,
+  reportOf,
+  groupStateOf,
+  voteOf,
+  MASTER_DOWN,
+  type LabOptions,
+} from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
 
 /** The steps of a switchover from server 5 to 6, each with a function that completes it. */
@@ -42,7 +54,7 @@ export function inActivating(): Lab {
 
 /** The new master's local monitor died before unfencing it, so this monitor does. */
 export function inUnfencing(): Lab {
-  const lab = inActivating().feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+  const lab = inActivating().lose(6);
   return lab.see(6, reportOf('master', { isFenced: true }));
 }
 
@@ -82,7 +94,7 @@ export function inConfirming(): Lab {
 
 /** That local monitor has died, so its host is being powered off. */
 export function inFencing(): Lab {
-  const lab = inConfirming().feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+  const lab = inConfirming().lose(5);
   for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, heartbeatUnderPlan(lab));
   return lab;
 }
@@ -93,37 +105,32 @@ export function heartbeatUnderPlan(
   more: Parameters<typeof heartbeatOf>[0] = {},
 ): ReturnType<typeof heartbeatOf> {
   const { epoch, version } = state.record.groupState ?? groupStateOf();
-  const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-  return heartbeatOf({ views, version: { epoch, version }, promised: epoch, durableEpoch: epoch, ...more });
+  return heartbeatOf({
+    views: MASTER_DOWN,
+    version: { epoch, version },
+    promised: epoch,
+    durableEpoch: epoch,
+    ...more,
+  });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {
-  const epoch = lab.state.record.promised;
-  for (const n of [6, 7]) {
-    lab.hear(n, {
-      kind: 'vote',
-      epoch,
-      isGranted,
-      refusal: isGranted ? null : { kind: 'busy' },
-      freeInMs: 0,
-      promised: epoch,
-      groupState: null,
-      highWaterMark: null,
-    });
-  }
+  const message = voteOf(lab.state.record.promised, { isGranted, refusal: isGranted ? null : { kind: 'busy' } });
+  for (const n of [6, 7]) lab.hear(n, message);
 }
 
-function stored(lab: Lab): void {
+/** Monitor 7 confirms that it has stored the group state. */
+export function stored(lab: Lab): void {
   const { epoch, version } = lab.state.record.groupState ?? groupStateOf();
   lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
 }
 
 export function ended(lab: Lab, action: Action, n: number): void {
-  lab.feed({ kind: 'performed', action, server: S(n), result: { isDone: true, position: at(1000) } });
+  lab.performed(action, n, { isDone: true, position: at(1000) });
 }
 
 export function failed(lab: Lab, action: Action, n: number): void {
-  lab.feed({ kind: 'performed', action, server: S(n), result: { isDone: false, reason: 'no answer' } });
+  lab.performed(action, n, { isDone: false, reason: 'no answer' });
 }
 
 /** Another monitor leads a later epoch. */
@@ -133,7 +140,7 @@ export function depose(lab: Lab): void {
 
 /** All monitors, including this one, consider server 5 down. */
 export function reportMasterDown(lab: Lab): void {
-  const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-  for (const n of [5, 6, 7]) if (lab.state.config.self !== `10.0.0.${n}:26379`) lab.hear(n, heartbeatOf({ views }));
+  for (const n of [5, 6, 7])
+    if (lab.state.config.self !== `10.0.0.${n}:26379`) lab.hear(n, heartbeatOf({ views: MASTER_DOWN }));
   lab.see(5, { kind: 'refused' });
 }

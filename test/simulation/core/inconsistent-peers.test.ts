@@ -8,10 +8,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   it('does not adopt the group state of another group, and notifies the operator', () => {
     const lab = Lab.healthy({ self: 6 });
     const [order, voters] = [[101, 102, 103].map(S), [101, 102, 103].map(M)];
-    lab.hear(7, {
-      kind: 'groupState',
-      groupState: groupStateOf({ epoch: E(50), version: 80, master: S(101), order, voters }),
-    });
+    lab.learn(7, groupStateOf({ epoch: E(50), version: 80, master: S(101), order, voters }));
     expect(lab.state.record.groupState?.voters).to.deep.equal([M(5), M(6), M(7)]);
     expect(lab.notes().join()).to.include('have conflicting group states');
   });
@@ -24,7 +21,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   it('accepts a group state that shows its own removal', () => {
     const former = [{ monitor: M(6), server: S(6), atUnixMs: 1 }];
     const groupState = groupStateOf({ epoch: E(2), version: 2, order: [S(5), S(7)], voters: [M(5), M(7)], former });
-    const lab = Lab.healthy({ self: 6 }).hear(7, { kind: 'groupState', groupState });
+    const lab = Lab.healthy({ self: 6 }).learn(7, groupState);
     expect(lab.state.record.groupState?.version).to.equal(2);
   });
 
@@ -32,8 +29,8 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     const before = { order: [S(5), S(7)], voters: [M(5), M(7)], former: [] };
     const next = { order: [5, 7, 6].map(S), voters: [5, 7, 6].map(M), former: [] };
     const lab = Lab.healthy({ self: 6 });
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...before, epoch: E(2), version: 2, next }) });
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...before, epoch: E(2), version: 3 }) });
+    lab.learn(5, groupStateOf({ ...before, epoch: E(2), version: 2, next }));
+    lab.learn(5, groupStateOf({ ...before, epoch: E(2), version: 3 }));
     expect(lab.state.record.groupState).to.include({ version: 3, next: null });
     expect(lab.notes().join()).not.to.include('conflicting');
   });
@@ -46,7 +43,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     lab.feed({ kind: 'linked', peer: M(7) });
     lab.hear(7, heartbeatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, durableEpoch: E(9) }] }));
     expect(lab.state.isRecovering).to.equal(true);
-    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true }).pass(1000);
+    lab.lose(7).pass(1000);
     for (const n of [7, 5]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf(beat));
     lab.pass(2000);
     expect(lab.state.isRecovering).to.equal(false);
@@ -67,10 +64,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     const { epoch, version } = groupState;
     lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
     expect(lab.leadership).to.equal('promoting');
-    lab.hear(7, {
-      kind: 'groupState',
-      groupState: { ...groupState, version: version + 1, phase: 'stable', target: null },
-    });
+    lab.learn(7, { ...groupState, version: version + 1, phase: 'stable', target: null });
     expect(lab.state.record.groupState).to.include({ version, phase: 'promoting' });
   });
 

@@ -11,7 +11,7 @@ import { newestGroupState } from '../../../tools/simulator/model/voters.js';
 import { injectFault, repair } from '../../../tools/simulator/scenario/faults.js';
 import { startClients } from '../../../tools/simulator/world/clients.js';
 import { World } from '../../../tools/simulator/world/world.js';
-import { Lab, S, viewOf } from '../../kit/worlds/lab.js';
+import { Lab, S, viewsWith } from '../../kit/worlds/lab.js';
 import { CORE_CHECKERS, plans, runs } from '../../kit/worlds/random-faults.js';
 
 const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
@@ -83,7 +83,7 @@ describe('a restore', () => {
   });
 
   it('asks for votes as for a failover if the master is down for all but its own monitor, as after pg_upgrade', () => {
-    const views = [viewOf(S(5), { isDown: true, evidence: 'silent' }), viewOf(S(6)), viewOf(S(7))];
+    const views = viewsWith({ isDown: true, evidence: 'silent' });
     const lab = Lab.healthy({ self: 5 }).see(5, { kind: 'faulty', fault: 'not-ready', detail: 'not running' });
     lab.meet({ views }, { views }).ask(stepOn(5, 'saving'));
     expect(lab.sent('voteRequest')[0]).to.include({ purpose: 'failover' });

@@ -7,7 +7,7 @@ import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 describe('a monitor whose state file was replaced by an old copy', () => {
   it('learns what it had promised from the first heartbeat on a new link', () => {
     const lab = Lab.healthy({ self: 6 }).hear(7, heartbeatOf({ promised: E(9), durableEpoch: E(9) }));
-    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
+    lab.lose(7);
     lab.take();
     lab.feed({ kind: 'linked', peer: M(7) });
     const [first] = lab.sent('heartbeat');

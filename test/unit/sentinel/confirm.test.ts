@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
-import { E, Lab, M, S, at, reportOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, reportOf, voteOf } from '../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 1500 };
 
@@ -11,7 +11,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     lab.meet({ promised: E(3) }, { promised: E(3) });
     for (let n = 0; n < 4; n++) lab.pass(30).answerProbes();
     expect(lab.sent('voteRequest')[0]).to.include({ epoch: 4, purpose: 'change' });
-    for (const n of [6, 7]) lab.hear(n, { ...VOTE, promised: E(4) });
+    for (const n of [6, 7]) lab.hear(n, voteOf(E(4)));
     const [write] = lab.sent('write');
     expect(write?.groupState).to.include({ epoch: 4, version: 2, phase: 'stable', master: S(5), target: null });
   });
@@ -58,38 +58,24 @@ describe('a master that lost its lease because of an election that nobody won', 
 describe('a master that was fenced after its local monitor had unfenced it', () => {
   it('is unfenced again', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
-    lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
-    ended(lab, 'unfence');
+    lab.grantLease();
+    lab.performed('unfence', 5);
     lab.take();
     for (let n = 0; n < 6; n++) {
       lab.pass(25).see(5, reportOf('master', { isFenced: true }));
-      lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+      lab.grantLease();
     }
     expect(lab.wanted('unfence').length).to.be.above(0);
   });
 });
 
-const VOTE = {
-  kind: 'vote',
-  epoch: E(4),
-  isGranted: true,
-  refusal: null,
-  freeInMs: 0,
-  groupState: null,
-  highWaterMark: null,
-} as const;
-
 /** The master's local monitor after its lease has expired. The server is fenced, and everything else is healthy. */
 function fenced(): Lab {
   const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(700);
   for (let n = 0; n < 4; n++) lab.pass(30).answerProbes();
-  ended(lab, 'fence');
+  lab.performed('fence', 5);
   const report = reportOf('master', { isFenced: true, position: at(1000) });
   lab.see(5, report);
   lab.take();
   return lab;
-}
-
-function ended(lab: Lab, action: 'fence' | 'unfence'): void {
-  lab.feed({ kind: 'performed', action, server: S(5), result: { isDone: true, position: null } });
 }

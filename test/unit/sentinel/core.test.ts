@@ -91,10 +91,10 @@ describe('the core', () => {
   it('reports that a peer is lost, and may campaign immediately if that peer led', () => {
     const lab = Lab.healthy();
     lab.state.standDownUntilMs = lab.now + 400;
-    lab.feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    lab.lose(5);
     expect(lab.emitted()).to.include('monitorDisconnected');
     expect(lab.state.standDownUntilMs).to.equal(lab.now);
-    lab.feed({ kind: 'unlinked', peer: M(9), isClosed: true });
+    lab.lose(9);
   });
 
   it('continues from the record that its last run left on disk', () => {

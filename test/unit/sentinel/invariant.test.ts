@@ -3,7 +3,7 @@ import { InvariantError, checkInvariants, invariant } from '../../../sentinel/in
 import type { Campaigning, Underway } from '../../../sentinel/state/leadership.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
 import type { State } from '../../../sentinel/state/state.js';
-import { E, Lab, M, S, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, recordOf, groupStateOf, voteOf } from '../../kit/worlds/lab.js';
 
 /** Corrupts a healthy state, and returns the record as it was before the step. */
 type Corruption = (state: State) => DurableRecord;
@@ -65,17 +65,7 @@ function run(state: State, leadership: State['leadership']): DurableRecord {
 }
 
 function campaigning(votes: number): Campaigning {
-  const vote = {
-    kind: 'vote',
-    epoch: E(1),
-    isGranted: true,
-    refusal: null,
-    freeInMs: 0,
-    promised: E(1),
-    groupState: null,
-    highWaterMark: null,
-  } as const;
-  const all = Array.from({ length: votes }, (_, n) => [M(n), vote] as const);
+  const all = Array.from({ length: votes }, (_, n) => [M(n), voteOf(E(1))] as const);
   return {
     state: 'campaigning',
     epoch: E(1),

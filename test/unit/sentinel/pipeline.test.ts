@@ -3,21 +3,11 @@ import { endWrite, isPromise, newPipeline, pushEffects } from '../../../sentinel
 import type { Effect } from '../../../sentinel/model/effect.js';
 import type { Message } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
-import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../kit/worlds/lab.js';
 
 const persist = (promised: number): Effect => ({ kind: 'persist', record: recordOf({ promised: E(promised) }) });
 const send = (message: Message): Effect => ({ kind: 'send', to: M(7), message });
-const vote = (epoch: number, isGranted = true): Effect =>
-  send({
-    kind: 'vote',
-    epoch: E(epoch),
-    isGranted,
-    refusal: null,
-    freeInMs: 0,
-    promised: E(epoch),
-    groupState: null,
-    highWaterMark: null,
-  });
+const vote = (epoch: number, isGranted = true): Effect => send(voteOf(E(epoch), { isGranted }));
 const written = (isStored: boolean): Effect =>
   send({ kind: 'written', epoch: E(1), version: 2, isStored, promised: E(1) });
 

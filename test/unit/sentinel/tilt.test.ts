@@ -4,7 +4,7 @@ import { deadline } from '../../../sentinel/deadline.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
 import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
-import { inFailover, inSwitchover } from '../../kit/worlds/leadership-lab.js';
+import { inFailover, inSwitchover, stored } from '../../kit/worlds/leadership-lab.js';
 
 describe('a suspension of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
@@ -42,9 +42,7 @@ describe('a suspension of the monitor', () => {
 
   it('ends the failover of a leader, because another leader may have promoted another server since', () => {
     const lab = inFailover();
-    const epoch = lab.state.record.promised;
-    const version = lab.state.record.groupState?.version ?? 0;
-    lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
+    stored(lab);
     expect(lab.leadership).to.equal('promoting');
     const server = lab.state.record.groupState?.target ?? S(6);
     lab.feed({ kind: 'performed', action: 'promote', server, result: { isDone: true, position: at(1000) } });

@@ -4,7 +4,7 @@ import { writableServers } from '../../../../tools/simulator/model/group-health.
 import { startClients } from '../../../../tools/simulator/world/clients.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
-import { Lab, M, S, at, heartbeatOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, heartbeatOf, viewOf, MASTER_DOWN } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
 
@@ -49,16 +49,15 @@ describe("a candidate's turn", () => {
 });
 
 describe('an election that cannot succeed', () => {
-  const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
   /** Monitor 6 and one other voter remain after the loss of host 5. */
   const withVoter = (lab: Lab, said: Partial<Heartbeat>): Lab => {
     for (let n = 0; n < 20; n++) {
-      lab.hear(7, heartbeatOf({ views: down, ...said }));
+      lab.hear(7, heartbeatOf({ views: MASTER_DOWN, ...said }));
       lab.see(5, { kind: 'refused' }).seeReplicas().pass(50);
     }
     return lab;
   };
-  const alone = (): Lab => Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+  const alone = (): Lab => Lab.healthy({ self: 6 }).lose(5);
 
   for (const [why, said] of [
     ['abstains after a restart', { abstainsMs: 5000 }],

@@ -1,10 +1,22 @@
 import { expect } from 'chai';
 import type { VoteRequest } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import {
+  E,
+  Lab,
+  M,
+  S,
+  heartbeatOf,
+  recordOf,
+  reportOf,
+  groupStateOf,
+  voteOf,
+  MASTER_DOWN,
+} from '../../../kit/worlds/lab.js';
 import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
+const BUSY = { isGranted: false, refusal: { kind: 'busy' } } as const;
 
 /** A voter that considers the master down. */
 function withMasterDown(): Lab {
@@ -42,7 +54,7 @@ describe('a request of an operator', () => {
 
 describe('a candidate', () => {
   it('stops asking for votes once another monitor has written a group state in its epoch', () => {
-    const lab = busy().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2) }) });
+    const lab = busy().learn(7, groupStateOf({ epoch: E(2) }));
     expect(lab.state.leadership).not.to.include({ epoch: 2 });
   });
 });
@@ -149,7 +161,7 @@ describe('an election', () => {
   it('is won with the votes of a majority, and the leader continues from the newest group state in the votes', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
-    lab.hear(7, voteOf({ epoch, groupState: groupStateOf({ version: 4, order: [S(7), S(6), S(5)] }) }));
+    lab.hear(7, voteOf(epoch, { groupState: groupStateOf({ version: 4, order: [S(7), S(6), S(5)] }) }));
     expect(lab.emitted()).to.include('leaderElected');
     expect(lab.state.record.groupState?.version).to.equal(5);
     expect(lab.leadership).to.equal('recording');
@@ -158,15 +170,15 @@ describe('an election', () => {
   it('counts no vote from another epoch or from a non-member', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
-    lab.hear(7, voteOf({ epoch: E(epoch - 1) }));
-    for (const nonMember of [8, 9, 10, 11]) lab.hear(nonMember, voteOf({ epoch }));
+    lab.hear(7, voteOf(epoch, { epoch: E(epoch - 1) }));
+    for (const nonMember of [8, 9, 10, 11]) lab.hear(nonMember, voteOf(epoch));
     expect(lab.leadership).to.equal('campaigning');
   });
 
   it('is lost when a majority refuses, and is not repeated immediately', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
-    for (const n of [5, 7]) lab.hear(n, voteOf({ epoch, isGranted: false, refusal: { kind: 'busy' } }));
+    for (const n of [5, 7]) lab.hear(n, voteOf(epoch, BUSY));
     expect(lab.emitted()).to.include('electionLost');
     expect(lab.state.record.promised).to.equal(epoch);
     expect(lab.state.pace.backoffUntilMs - lab.now).to.be.within(400, 550);
@@ -175,10 +187,9 @@ describe('an election', () => {
   it('is not repeated while votes for another candidate are still being written to slow disks', () => {
     const lab = campaigning();
     const { promised } = lab.state.record;
-    for (const n of [5, 7])
-      lab.hear(n, voteOf({ epoch: promised, isGranted: false, refusal: { kind: 'busy' }, promised }));
+    for (const n of [5, 7]) lab.hear(n, voteOf(promised, BUSY));
     const wait = (durableEpoch: number): void => {
-      const beat = { promised, durableEpoch: E(durableEpoch), views: down() };
+      const beat = { promised, durableEpoch: E(durableEpoch), views: MASTER_DOWN };
       for (let n = 0; n < 60; n++) lab.meet(beat, beat).see(5, REFUSED).seeReplicas().pass(50);
     };
     wait(promised - 1);
@@ -195,15 +206,8 @@ describe('an election', () => {
 
   it('is repeated in a higher epoch than the refusals name', () => {
     const lab = campaigning();
-    lab.hear(
-      5,
-      voteOf({ epoch: lab.state.record.promised, isGranted: false, refusal: { kind: 'busy' }, promised: E(40) }),
-    );
-    lab.hear(
-      7,
-      voteOf({ epoch: lab.state.record.promised, isGranted: false, refusal: { kind: 'busy' }, promised: E(40) }),
-    );
-    const beat = { promised: E(40), durableEpoch: E(40), views: down() };
+    for (const n of [5, 7]) lab.hear(n, voteOf(lab.state.record.promised, { ...BUSY, promised: E(40) }));
+    const beat = { promised: E(40), durableEpoch: E(40), views: MASTER_DOWN };
     for (let n = 0; n < 12; n++) lab.meet(beat, beat).see(5, REFUSED).seeReplicas().pass(50);
     expect(lab.state.record.promised).to.equal(41);
   });
@@ -240,28 +244,10 @@ function unfinished(): Lab {
   return Lab.healthy({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) }) });
 }
 
-function down() {
-  return [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
-}
-
-function voteOf(change: object) {
-  const plain = {
-    kind: 'vote',
-    epoch: E(2),
-    isGranted: true,
-    refusal: null,
-    freeInMs: 0,
-    promised: E(2),
-    groupState: null,
-    highWaterMark: null,
-  } as const;
-  return { ...plain, ...change };
-}
-
 /** A monitor that has just asked for votes, because the quorum considers the master down. */
 function campaigning(): Lab {
   const lab = withMasterDown();
-  lab.meet({ views: down() }, { views: down() }).seeReplicas().pass(10);
+  lab.meet({ views: MASTER_DOWN }, { views: MASTER_DOWN }).seeReplicas().pass(10);
   for (let n = 0; n < 20 && lab.leadership !== 'campaigning'; n++) lab.seeReplicas().pass(10);
   expect(lab.leadership).to.equal('campaigning');
   return lab;

@@ -54,7 +54,7 @@ describe('a write of the group state', () => {
       const groupState = groupStateOf({ epoch: E(3), version: 9, ...change });
       expect(isWellFormed(groupState)).to.equal(false);
       const lab = new Lab();
-      lab.hear(7, write(groupState)).hear(7, { kind: 'groupState', groupState });
+      lab.hear(7, write(groupState)).learn(7, groupState);
       lab.hear(7, { kind: 'voteRequest', epoch: E(4), purpose: 'change', groupState });
       expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
       expect(lab.sent('written')).to.have.length(0);
@@ -71,7 +71,7 @@ describe('a write of the group state', () => {
     const lab = new Lab();
     lab
       .hear(7, write(groupStateOf({ epoch: E(5_000_000), version: 2 })))
-      .hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(5_000_000) }) });
+      .learn(7, groupStateOf({ epoch: E(5_000_000) }));
     expect(lab.state.record).to.deep.equal(recordOf());
   });
 });
@@ -103,32 +103,32 @@ describe('the responses to a write', () => {
 describe('a group state that a peer sends without a write', () => {
   it('is adopted when it is newer, and the record then has its epoch', () => {
     const lab = new Lab();
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(4), version: 2 }) });
+    lab.learn(7, groupStateOf({ epoch: E(4), version: 2 }));
     expect(lab.state.record).to.include({ promised: 4, votedFor: null });
   });
 
   it('does not change the vote in an epoch that was already promised', () => {
     const lab = new Lab({ record: recordOf({ promised: E(4), votedFor: M(7) }) });
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ epoch: E(4), version: 2 }) });
+    lab.learn(5, groupStateOf({ epoch: E(4), version: 2 }));
     expect(lab.state.record).to.include({ promised: 4, votedFor: M(7) });
   });
 
   it('is not adopted when it is older', () => {
     const lab = new Lab({ record: recordOf({ groupState: groupStateOf({ version: 5 }) }) });
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 4, master: S(6) }) });
+    lab.learn(7, groupStateOf({ version: 4, master: S(6) }));
     expect(lab.state.record.groupState?.version).to.equal(5);
   });
 
   it('with a change in progress keeps this monitor from campaigning immediately', () => {
     const lab = Lab.healthy();
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }) });
+    lab.learn(5, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
     lab.pass(300);
     expect(lab.leadership).to.equal('idle');
   });
 
   it('with another master is reported, and that master is probed immediately', () => {
     const lab = Lab.healthy();
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
+    lab.learn(7, groupStateOf({ epoch: E(2), version: 3, master: S(7) }));
     expect(lab.emitted()).to.include.members(['groupStateReceived', 'masterChanged']);
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(7));
   });
@@ -136,8 +136,8 @@ describe('a group state that a peer sends without a write', () => {
   it('with another master is reported under its own version, even if a later version has arrived since', () => {
     const lab = Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
-    lab.hear(7, { kind: 'groupState', groupState });
-    lab.hear(7, { kind: 'groupState', groupState: { ...groupState, version: 4, order: [S(7), S(6), S(5)] } });
+    lab.learn(7, groupState);
+    lab.learn(7, { ...groupState, version: 4, order: [S(7), S(6), S(5)] });
     lab.pass(1000);
     const versions = lab.wanted('event').map(({ event: { kind, version } }) => [kind, version?.version]);
     expect(versions).to.deep.include.members([
@@ -148,18 +148,18 @@ describe('a group state that a peer sends without a write', () => {
 
   it('with another order is reported', () => {
     const lab = Lab.healthy();
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(5), S(7), S(6)] }) });
+    lab.learn(7, groupStateOf({ version: 2, order: [S(5), S(7), S(6)] }));
     expect(lab.emitted()).to.include('orderChanged');
   });
 
   it('is sent to a peer that has an older version, once on each link', () => {
     const lab = Lab.healthy();
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    lab.learn(7, groupStateOf({ version: 2 }));
     lab.take();
     lab.hear(5, heartbeatOf()).hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(1);
     lab
-      .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
+      .lose(5)
       .feed({ kind: 'linked', peer: M(5) })
       .hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(2);
@@ -185,14 +185,14 @@ describe('the high-water mark', () => {
     const lab = Lab.healthy({
       record: recordOf({ groupState: groupStateOf({ phase: 'switchover', target: S(6) }), highWaterMark }),
     });
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    lab.learn(5, groupStateOf({ version: 2 }));
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(5));
   });
 
   for (const [what, before, after, isGuarded] of rows) {
     it(what, () => {
       const lab = new Lab({ record: recordOf({ groupState: groupStateOf(before), highWaterMark }) });
-      lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), ...after }) });
+      lab.learn(7, groupStateOf({ epoch: E(2), ...after }));
       expect(lab.state.record.highWaterMark).to.equal(isGuarded ? highWaterMark : null);
     });
   }

@@ -7,7 +7,7 @@ describe('a monitor without persistent state', () => {
   it('votes again once it has heard from enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf({ promised: E(4) }));
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf() });
+    lab.learn(5, groupStateOf());
     expect(lab.state.isRecovering).to.equal(true);
     lab.feed({ kind: 'linked', peer: M(7) }).hear(7, heartbeatOf({ promised: E(9) }));
     expect(lab.state.isRecovering).to.equal(true);
@@ -26,7 +26,7 @@ describe('a monitor without persistent state', () => {
     for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
     lab.pass(lab.state.periods.electionMs + 50);
     for (const n of [5, 6]) lab.hear(n, heartbeatOf({ promised: E(4), version }));
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }) });
+    lab.learn(5, groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }));
     expect(lab.state.isRecovering).to.equal(true);
     for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf({ promised: E(10), version }));
     expect(lab.state.isRecovering).to.equal(false);
@@ -42,7 +42,7 @@ describe('a monitor without persistent state', () => {
   it('learns the group state, but does not lead and accepts no request', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf());
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf() }).seeAll();
+    lab.learn(5, groupStateOf()).seeAll();
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     lab.hear(5, { kind: 'request', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
     expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
@@ -74,7 +74,7 @@ describe('a monitor whose disk fails', () => {
   });
 
   it('sends the others the epoch that it has promised, even if that promise is not on its disk', () => {
-    const lab = muted().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2 }) });
+    const lab = muted().learn(7, groupStateOf({ epoch: E(2), version: 2 }));
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, durableEpoch: 1, muted: FULL });
   });
 
@@ -92,7 +92,7 @@ describe('a monitor whose disk fails', () => {
     const lab = muted();
     lab.take();
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
-    lab.hear(7, { kind: 'groupState', groupState });
+    lab.learn(7, groupState);
     expect(lab.wanted('persist')).to.have.length(0);
     expect(lab.emitted()).to.include('masterChanged');
     lab.passHealthy(1000);
@@ -102,7 +102,7 @@ describe('a monitor whose disk fails', () => {
   it('stays muted until its newest record is on disk', () => {
     const lab = muted();
     const { record } = lab.state;
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
+    lab.learn(7, groupStateOf({ epoch: E(2), version: 3, master: S(7) }));
     lab.take();
     lab.feed({ kind: 'persisted', record });
     expect(lab.state.muted).to.deep.equal(FULL);

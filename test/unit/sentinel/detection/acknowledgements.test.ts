@@ -108,7 +108,7 @@ describe('a change of acknowledgements', () => {
     const request = { kind: 'actionRequest', epoch: E(9), seq: 1, heard, withinMs: 1000, action } as const;
     expect(lab.hear(7, request).wanted('performFor')).to.have.length(0);
     const groupState = groupStateOf({ epoch: E(9), version: 9, phase: 'promoting', target: S(6) });
-    expect(lab.hear(7, { kind: 'groupState', groupState }).hear(7, request).wanted('performFor')).to.have.length(1);
+    expect(lab.learn(7, groupState).hear(7, request).wanted('performFor')).to.have.length(1);
   });
 });
 

@@ -41,10 +41,7 @@ describe('probing the servers', () => {
       (lab) =>
         lab.see(6, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: false } })),
     ],
-    [
-      'a newer group state',
-      (lab) => lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(6), S(5), S(7)] }) }),
-    ],
+    ['a newer group state', (lab) => lab.learn(7, groupStateOf({ version: 2, order: [S(6), S(5), S(7)] }))],
   ];
   for (const [what, happens] of NEEDS_REPORT) {
     it(`asks for a report after ${what}`, () => {
@@ -121,7 +118,7 @@ describe('the high-water mark', () => {
     lab.see(5, reportOf('master', { position: at(900) })).see(5, reportOf('master', { position: null }));
     lab.see(6, reportOf('replica', { position: at(99_000) }));
     expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'promoting', target: S(6) }) });
+    lab.learn(7, groupStateOf({ version: 2, phase: 'promoting', target: S(6) }));
     lab.see(5, reportOf('master', { position: at(50_000) }));
     expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
   });
@@ -182,7 +179,7 @@ describe('the verdict of the quorum', () => {
   it('does not count a monitor that has gone silent', () => {
     const lab = Lab.healthy({ self: 5 }).see(5, REFUSED).meet({ views: down }, {});
     expect(lab.state.isOdown).to.equal(true);
-    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    lab.lose(6);
     expect(lab.state.isOdown).to.equal(false);
   });
 

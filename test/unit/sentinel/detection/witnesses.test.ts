@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { hasFreshReport, successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
-import { failed, inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
+import { E, Lab, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { failed, inSwitchover, vote, stored } from '../../../kit/worlds/leadership-lab.js';
 
 const settings = { acknowledgements: 1 };
 const REFUSED = { kind: 'refused' } as const;
@@ -23,8 +23,8 @@ function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
 /** Lets the monitor win its election and store its plan. @returns its `promote` effects */
 function promotions(lab: Lab) {
   vote(lab, true);
-  const { epoch, version } = lab.state.record.groupState ?? expect.fail('there is no group state');
-  return lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch }).wanted('promote');
+  stored(lab);
+  return lab.wanted('promote');
 }
 
 describe('the number of witnesses', () => {
@@ -62,7 +62,7 @@ describe('a failover with acknowledgements: 1', () => {
   }
 
   it('needs no witness after --accept-loss', () => {
-    const lab = withoutMaster(REFUSED).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    const lab = withoutMaster(REFUSED).lose(5);
     lab.ask({ kind: 'failover', acceptLossBytes: 1 });
     const [promotion] = promotions(lab);
     expect(promotion)
@@ -149,7 +149,7 @@ describe('an asynchronous failover beside a replica of priority 0 that is ahead'
     const lab = withoutMaster(reportOf('replica', { priority: 0, position: at(1200) }), 0);
     expect(promotions(lab)[0]).to.include({ server: S(6), source: S(7) });
     const result = { isDone: true, position: at(offset, 'h1', { lineage: 'h0', forkOffset: offset }) } as const;
-    lab.feed({ kind: 'performed', action: 'promote', server: S(6), result });
+    lab.performed('promote', 6, result);
     return lab.wanted('event').flatMap(({ event }) => (event.kind === 'writesLost' ? event.bytes : []));
   }
 

@@ -88,7 +88,7 @@ describe('a request to change members', () => {
 
   it('is refused when too few of the remaining monitors are present', () => {
     const lab = localMonitor();
-    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
+    lab.lose(7);
     lab.ask(remove(6)).answerProbes();
     expect(lab.answer()).to.include({ code: 'E_NO_QUORUM' });
     expect(lab.answer()?.text).to.include('start first: 10.0.0.7:26379');

@@ -59,7 +59,7 @@ describe('a leader of a group whose servers can be controlled only locally', () 
   });
 
   it('gives up immediately when the local monitor has exited', () => {
-    const lab = inSwitchover('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    const lab = inSwitchover('promoting', OWN_HOST).lose(6);
     expect(lab.leadership).to.not.equal('promoting');
   });
 
@@ -76,7 +76,7 @@ describe('a leader of a group whose servers can be controlled only locally', () 
 
   it('leaves a master in its role when it never lost that role and its local monitor is gone', () => {
     const lab = new Lab({ self: 7, record: recordOf({ groupState: SWITCHOVER }), settings: OWN_HOST });
-    lab.meet(sameAs(lab), sameAs(lab)).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    lab.meet(sameAs(lab), sameAs(lab)).lose(5);
     for (let n = 0; n < 60 && lab.leadership !== 'campaigning'; n++) lab.hear(6, sameAs(lab)).seeAll().pass(20);
     vote(lab, true);
     expect(lab.leadership).to.equal('reverting');
@@ -85,7 +85,7 @@ describe('a leader of a group whose servers can be controlled only locally', () 
   });
 
   it('chooses no server whose monitor is gone', () => {
-    const lab = Lab.healthy({ self: 5, settings: OWN_HOST }).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    const lab = Lab.healthy({ self: 5, settings: OWN_HOST }).lose(6);
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.answer()).to.deep.include({ isDone: false, code: 'E_NOT_ELIGIBLE' });
     expect(lab.answer()?.text).to.include('its local monitor is down or unable to promote it');

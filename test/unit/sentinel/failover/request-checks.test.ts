@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { E, Lab, M, S, at, heartbeatOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, heartbeatOf, reportOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const failover: Change = { kind: 'failover', acceptLossBytes: 0 };
@@ -144,7 +144,7 @@ describe('an operator’s request', () => {
   it('that was forwarded to the master’s local monitor is answered when that monitor is lost', () => {
     const lab = Lab.healthy({ self: 6 })
       .ask(order(6, 5, 7))
-      .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+      .lose(5);
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
@@ -178,7 +178,7 @@ describe('an operator’s request', () => {
       .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
       .passHealthy(100);
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(6) });
-    lab.hear(6, { kind: 'groupState', groupState });
+    lab.learn(6, groupState);
     expect(lab.answer()).to.equal(undefined);
     const version = { epoch: E(2), version: 3 };
     lab.hear(6, heartbeatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
@@ -202,15 +202,7 @@ describe('an operator’s request', () => {
   it('is refused when its leader had to finish another change instead', () => {
     const lab = healthy().ask(order(6, 5, 7));
     const groupState = groupStateOf({ version: 2, phase: 'promoting', target: S(7) });
-    const vote = {
-      kind: 'vote',
-      epoch: lab.state.record.promised,
-      isGranted: true,
-      refusal: null,
-      freeInMs: 0,
-      highWaterMark: null,
-    } as const;
-    lab.hear(7, { ...vote, promised: vote.epoch, groupState });
+    lab.hear(7, voteOf(lab.state.record.promised, { groupState }));
     for (const phase of ['recorded', 'promoted', 'settled']) finishStep(lab, phase);
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(7) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
@@ -241,24 +233,11 @@ function noReplica(): Lab {
 /** Another monitor was working on a change a moment ago. */
 function resuming(): Lab {
   const lab = healthy();
-  return lab.hear(6, {
-    kind: 'groupState',
-    groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }),
-  });
+  return lab.learn(6, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
 }
 
 function refusalOf(lab: Lab) {
-  const epoch = lab.state.record.promised;
-  return {
-    kind: 'vote',
-    epoch,
-    isGranted: false,
-    refusal: { kind: 'busy' },
-    freeInMs: 0,
-    promised: E(epoch),
-    groupState: null,
-    highWaterMark: null,
-  } as const;
+  return voteOf(lab.state.record.promised, { isGranted: false, refusal: { kind: 'busy' } });
 }
 
 /** Answers the step in progress, as a majority or a server would. */
@@ -267,6 +246,6 @@ function finishStep(lab: Lab, phase: string): void {
   if (groupState === null) throw new Error('no group state');
   const { epoch, version } = groupState;
   if (phase === 'promoted') {
-    lab.feed({ kind: 'performed', action: 'promote', server: S(7), result: { isDone: true, position: at(1000) } });
+    lab.performed('promote', 7, { isDone: true, position: at(1000) });
   } else lab.hear(6, { kind: 'written', epoch, version, isStored: true, promised: epoch });
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { S, at, reportOf } from '../../../kit/worlds/lab.js';
+import { at, reportOf } from '../../../kit/worlds/lab.js';
 import { ended, inSwitchover } from '../../../kit/worlds/leadership-lab.js';
 
 /** `switchoverTimeoutMs` and four times `actionTimeoutMs`. */
@@ -20,7 +20,7 @@ describe('a switchover whose leader is delayed', () => {
   ] as const) {
     it(`is ${next} if the demotion is confirmed after the end of the hold, and the master ${what}`, () => {
       const lab = inSwitchover('demoting').passHealthy(HOLD_MS + 100);
-      lab.feed({ kind: 'performed', action: 'follow', server: S(5), result: { isDone: true, position } });
+      lab.performed('follow', 5, { isDone: true, position });
       expect(lab.leadership).to.equal(next);
     });
   }

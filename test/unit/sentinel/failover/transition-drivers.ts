@@ -22,8 +22,7 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'idle on leaderNeeded': () => after(Lab.healthy(), (lab) => losing(lab)),
   'leading on leaderNeeded': () => after(inSwitchover('leading'), (lab) => losingSix(lab)),
   'looking on leaderNeeded': () => after(inBootstrap(), (lab) => learnAndLose(lab)),
-  'looking on cancelled': () =>
-    after(inBootstrap(), (lab) => lab.hear(5, { kind: 'groupState', groupState: groupStateOf() })),
+  'looking on cancelled': () => after(inBootstrap(), (lab) => lab.learn(5, groupStateOf())),
   'looking on campaignDue': () => after(inBootstrap(), (lab) => waitForTurn(lab)),
   'looking on requested': () => after(despairing(), (lab) => lab.ask({ kind: 'failover', acceptLossBytes: 20_000 })),
   'idle on requested': () => inSwitchover('campaigning'),
@@ -119,7 +118,7 @@ function losingSix(lab: Lab): void {
 function learnAndLose(lab: Lab): void {
   const views = [viewOf(S(7), { isDown: true, evidence: 'refused' })];
   lab.pass(5).see(7, { kind: 'refused' }).meet({ version: null, views }, { version: null, views });
-  lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ master: S(7) }) });
+  lab.learn(5, groupStateOf({ master: S(7) }));
 }
 
 function waitForTurn(lab: Lab): void {

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { TRANSITIONS, fire, type LeadershipEvent } from '../../../../sentinel/failover/transitions.js';
 import { failoverPage } from './failover-page.js';
 import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';
-import { Lab, S, at, reportOf } from '../../../kit/worlds/lab.js';
+import { Lab, at, reportOf } from '../../../kit/worlds/lab.js';
 import { play, readScenarios } from '../../../kit/worlds/scenario.js';
 import { plans, runPlan } from '../../../kit/worlds/random-faults.js';
 import { nameOf, watchTransitions } from './transition-watch.js';
@@ -90,13 +90,13 @@ describe('the result of an action', () => {
 
   it('is ignored when the leader waits for another server or another action', () => {
     const lab = inSwitchover('demoting');
-    lab.feed({ kind: 'performed', action: 'follow', server: S(7), result: done });
-    lab.feed({ kind: 'performed', action: 'promote', server: S(5), result: done });
-    lab.feed({ kind: 'performed', action: 'follow', server: S(7), result: { isDone: false, reason: 'x' } });
+    lab.performed('follow', 7, done);
+    lab.performed('promote', 5, done);
+    lab.performed('follow', 7, { isDone: false, reason: 'x' });
     expect(lab.leadership).to.equal('demoting');
-    lab.feed({ kind: 'performed', action: 'follow', server: S(5), result: done });
+    lab.performed('follow', 5, done);
     expect(lab.leadership).to.equal('promoting');
-    lab.feed({ kind: 'performed', action: 'promote', server: S(7), result: done });
+    lab.performed('promote', 7, done);
     expect(lab.leadership).to.equal('promoting');
   });
 
@@ -111,7 +111,7 @@ describe('the result of an action', () => {
   it('is ignored by an idle monitor', () => {
     const lab = Lab.healthy();
     for (const action of ['promote', 'follow', 'hold', 'resume'] as const) {
-      lab.feed({ kind: 'performed', action, server: S(5), result: done });
+      lab.performed(action, 5, done);
     }
     expect(lab.leadership).to.equal('idle');
   });

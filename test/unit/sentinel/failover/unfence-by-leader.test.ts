@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { M, S, heartbeatOf, reportOf, type Lab } from '../../../kit/worlds/lab.js';
+import { S, heartbeatOf, reportOf, type Lab } from '../../../kit/worlds/lab.js';
 import { inActivating } from '../../../kit/worlds/leadership-lab.js';
 
 const FENCED = reportOf('master', { isFenced: true });
@@ -19,7 +19,7 @@ describe('a new master that hangs when its local monitor exits', () => {
 
   beforeEach(() => {
     lab = hang(inActivating().see(6, FENCED).pass(400).see(6, FENCED), 400);
-    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    lab.lose(6);
   });
 
   it('is unfenced by the leader only when it responds again', () => {

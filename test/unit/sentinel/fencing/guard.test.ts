@@ -7,43 +7,37 @@ import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
+const FAILED = { isDone: false, reason: 'no' } as const;
 
 /** The master's local monitor. It has a lease, and its server is unfenced. */
 function unfencedMaster(): Lab {
   const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas: null } }).passHealthy(300);
-  grant(lab);
-  done(lab, 'unfence');
+  lab.grantLease();
+  lab.performed('unfence', 5);
   lab.take();
   return lab;
 }
 
-function grant(lab: Lab): void {
-  lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
-}
-
-function done(lab: Lab, action: 'fence' | 'unfence', isDone = true): void {
-  const result = isDone ? ({ isDone, position: null } as const) : ({ isDone, reason: 'no' } as const);
-  lab.feed({ kind: 'performed', action, server: S(5), result });
-}
-
-/** Time passes and the server responds, but no voter does. */
-function passWithoutVoters(lab: Lab, ms: number): void {
-  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
+/** The same monitor after its lease has run out, and it has fenced its server. */
+function fencedMaster(): Lab {
+  const lab = unfencedMaster().passWithoutVoters(800).performed('fence', 5);
+  lab.take();
+  return lab;
 }
 
 describe('the guard of the local server', () => {
   it('unfences the master under a lease, and not before', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
     expect(lab.wanted('unfence')).to.have.length(0);
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
   });
 
   it('fences before the lease expires, and unfences again once the lease is regained', () => {
     const lab = unfencedMaster();
-    passWithoutVoters(lab, 500);
+    lab.passWithoutVoters(500);
     expect(lab.wanted('fence')).to.have.length(0);
-    passWithoutVoters(lab, 300);
+    lab.passWithoutVoters(300);
     const [fence] = lab.wanted('fence');
     expect(fence).to.deep.equal({
       kind: 'fence',
@@ -54,9 +48,9 @@ describe('the guard of the local server', () => {
       lastResort: 'suspend',
     });
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
-    done(lab, 'fence');
+    lab.performed('fence', 5);
     lab.take();
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
@@ -88,7 +82,7 @@ describe('the guard of the local server', () => {
     const lab = unfencedMaster();
     const { report } = healthOf(lab.state, S(5));
     lab.see(5, { kind: 'refused' }).see(5, { kind: 'loading' }).pass(50);
-    grant(lab);
+    lab.grantLease();
     expect([holdsLease(lab.state), lab.wanted('unfence')]).to.deep.equal([true, []]);
     lab.see(5, reportOf('master', { instance: 'next', isFenced: true, position: report?.position ?? null }));
     expect(lab.wanted('unfence')).to.have.length(1);
@@ -96,9 +90,9 @@ describe('the guard of the local server', () => {
 
   it('gives a master that started fenced the usual time to respond, but not one that it has unfenced', () => {
     const lab = unfencedMaster();
-    passWithoutVoters(lab, 800);
+    lab.passWithoutVoters(800);
     expect(lab.wanted('fence')[0]?.askMs).to.equal(90);
-    done(lab, 'fence');
+    lab.performed('fence', 5);
     lab.take();
     const restarted = reportOf('master', { instance: 'next', isFenced: true });
     lab.see(5, restarted).pass(60).see(5, restarted);
@@ -118,7 +112,7 @@ describe('the guard of the local server', () => {
   it('doubles the timeout for each further attempt to stop a hung server', () => {
     const lab = unfencedMaster().see(5, { kind: 'silent' }).pass(1100);
     for (let n = 0; n < 6; n++) {
-      done(lab, 'fence', false);
+      lab.performed('fence', 5, FAILED);
       lab.pass(60);
     }
     const timeoutsMs = lab.wanted('fence').map(({ timeoutMs }) => timeoutMs);
@@ -130,12 +124,12 @@ describe('the guard of the local server', () => {
     const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
     const next = { order: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], former: [] };
     const lab = Lab.healthy({ self: 7, settings: { lease } }).passHealthy(300);
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 8, ...without }) });
+    lab.learn(5, groupStateOf({ version: 8, ...without }));
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.state.guard.state).to.equal('fencing');
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 9, ...without, next }) });
-    lab.feed({ kind: 'performed', action: 'fence', server: S(7), result: { isDone: true, position: null } });
-    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 10, ...next }) }).take();
+    lab.learn(5, groupStateOf({ version: 9, ...without, next }));
+    lab.performed('fence', 7);
+    lab.learn(5, groupStateOf({ version: 10, ...next })).take();
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.wanted('fence')).to.have.length(1);
   });
@@ -143,11 +137,11 @@ describe('the guard of the local server', () => {
   it('keeps the lease of a server that is down until a command to unfence it has failed', () => {
     for (const isUnfenced of [false, true]) {
       const lab = Lab.healthy({ self: 5, settings: { lease } });
-      grant(lab);
+      lab.grantLease();
       lab.see(5, { kind: 'refused' });
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
       expect(lab.sent('release')).to.deep.equal([]);
-      done(lab, 'unfence', isUnfenced);
+      lab.performed('unfence', 5, isUnfenced ? undefined : FAILED);
       expect(lab.state.guard.state).to.equal(isUnfenced ? 'unfenced' : 'fenced');
       expect(lab.sent('release').length > 0).to.equal(!isUnfenced);
     }
@@ -155,7 +149,7 @@ describe('the guard of the local server', () => {
 
   it('does not unfence a server that reports itself as a replica', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('unfence')).to.have.length(0);
     lab.see(5, reportOf('master', { isFenced: true }));
     expect(lab.wanted('unfence')).to.have.length(1);
@@ -163,29 +157,26 @@ describe('the guard of the local server', () => {
 
   it('does not fence a server after a suspension that was shorter than the lease', () => {
     const lab = unfencedMaster();
-    grant(lab);
+    lab.grantLease();
     tick(lab.state, lab.now + 600);
     expect(lab.emitted()).to.include('monitorPaused');
     expect(lab.wanted('fence')).to.have.length(0);
   });
 
   it('assumes that a restarted server accepts writes, and fences it', () => {
-    const lab = unfencedMaster();
-    passWithoutVoters(lab, 800);
-    done(lab, 'fence');
-    lab.take();
+    const lab = fencedMaster();
     lab.pass(10).see(5, reportOf('master', { instance: 'another process', isFenced: false }));
     expect(lab.state.guard.state).to.equal('unknown');
-    passWithoutVoters(lab, 150);
+    lab.passWithoutVoters(150);
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
   it('repeats a fence that has failed', () => {
     const lab = unfencedMaster();
-    passWithoutVoters(lab, 800);
-    done(lab, 'fence', false);
+    lab.passWithoutVoters(800);
+    lab.performed('fence', 5, FAILED);
     lab.take();
-    passWithoutVoters(lab, 100);
+    lab.passWithoutVoters(100);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
@@ -202,10 +193,7 @@ describe('the guard of the local server', () => {
   });
 
   it('fences immediately when another server is master', () => {
-    const lab = unfencedMaster().hear(6, {
-      kind: 'groupState',
-      groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
-    });
+    const lab = unfencedMaster().learn(6, groupStateOf({ epoch: E(2), version: 2, master: S(6) }));
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
@@ -217,23 +205,23 @@ describe('the guard of the local server', () => {
 
   it('does not fence the master while a restarted local monitor may still get its lease back', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    passWithoutVoters(lab, 400);
+    lab.passWithoutVoters(400);
     expect(lab.wanted('fence')).to.have.length(0);
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('gives a restarted local monitor more time to get its lease back when leases are long', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
-    passWithoutVoters(lab, 1400);
+    lab.passWithoutVoters(1400);
     expect(lab.wanted('fence')).to.have.length(0);
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('gives a fence that has waited behind others as long as it has waited', () => {
     const lab = unfencedMaster();
-    passWithoutVoters(lab, 500);
+    lab.passWithoutVoters(500);
     lab.state.liveness.load = { lateMs: 0, backlogMs: 150, postponedMs: 0 };
     lab.state.lease.heldUntilMs = lab.now + 60;
     expect(lab.pass(10).wanted('fence')[0]).to.include({ timeoutMs: 150 });
@@ -266,18 +254,18 @@ describe('the guard of the local server', () => {
   it('leaves the only master unfenced after the first group state while its local monitor asks for the first lease', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
-    lab.hear(6, { kind: 'groupState', groupState: groupStateOf() });
-    passWithoutVoters(lab, 400);
+    lab.learn(6, groupStateOf());
+    lab.passWithoutVoters(400);
     expect(lab.wanted('fence')).to.deep.equal([]);
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
   it('does not wait for a first lease twice when the monitor lost its disk and others have the group state', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } }).meet().seeAll();
-    passWithoutVoters(lab, 400);
-    lab.hear(6, { kind: 'groupState', groupState: groupStateOf() }).take();
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(400);
+    lab.learn(6, groupStateOf()).take();
+    lab.passWithoutVoters(200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
@@ -285,11 +273,11 @@ describe('the guard of the local server', () => {
     const copying = { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } };
     /** Time passes under a lease, and the server stays unfenced. */
     const serve = (lab: Lab): void => {
-      for (let n = 0; n < 30; n++) grant(lab.pass(50).answerProbes());
+      for (let n = 0; n < 30; n++) lab.pass(50).answerProbes().grantLease();
       expect(lab.state.guard.state).to.equal('unfenced');
     };
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
-      void lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ version, order: servers.map(S) }) });
+      void lab.learn(6, groupStateOf({ version, order: servers.map(S) }));
 
     it('sets the number of replicas that an unfenced master requires, once per change', () => {
       const lab = unfencedMaster();
@@ -307,7 +295,7 @@ describe('the guard of the local server', () => {
         serve(lab);
         const isOther = minReplicas(lab.state) !== before;
         expect(lab.wanted('unfence'), servers.join()).to.deep.equal(isOther ? [{ kind: 'unfence', server: S(5) }] : []);
-        if (isOther) done(lab, 'unfence');
+        if (isOther) lab.performed('unfence', 5);
       }
       expect(lab.wanted('fence')).to.deep.equal([]);
     });
@@ -326,7 +314,7 @@ describe('the guard of the local server', () => {
       const lab = unfencedMaster();
       change(lab, 2, 5, 6, 7, 8);
       serve(lab);
-      done(lab, 'unfence', false);
+      lab.performed('unfence', 5, FAILED);
       lab.take();
       serve(lab);
       expect(lab.wanted('unfence')).to.have.length(1);
@@ -335,19 +323,16 @@ describe('the guard of the local server', () => {
 
   it('ignores the result of an attempt to unfence another server', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    grant(lab);
+    lab.grantLease();
     expect(lab.state.guard.state).to.equal('unfencing');
-    lab.feed({ kind: 'performed', action: 'unfence', server: S(6), result: { isDone: false, reason: 'no' } });
+    lab.performed('unfence', 6, FAILED);
     expect(lab.state.guard.state).to.equal('unfencing');
-    done(lab, 'unfence');
+    lab.performed('unfence', 5);
     expect(lab.state.guard.state).to.equal('unfenced');
   });
 
   it('fences its server again when another program has unfenced it', () => {
-    const lab = unfencedMaster();
-    passWithoutVoters(lab, 800);
-    done(lab, 'fence');
-    lab.take();
+    const lab = fencedMaster();
     for (let n = 0; n < 8; n++) lab.pass(50).see(5, reportOf('master', { isFenced: false }));
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
@@ -358,7 +343,7 @@ describe('the watchdog of the local server', () => {
 
   it('is armed in the step that unfences the server, and expires before the promises of the voters', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } });
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('unfence')).to.have.length(1);
     const order = watchdogCommand(lab.state);
     expect(order).to.deep.include({ kind: 'renew', server });
@@ -367,12 +352,12 @@ describe('the watchdog of the local server', () => {
 
   it('is left to expire without a lease, until the fence is proven', () => {
     const lab = unfencedMaster();
-    passWithoutVoters(lab, 800);
+    lab.passWithoutVoters(800);
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
-    done(lab, 'fence', false);
+    lab.performed('fence', 5, FAILED);
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'expire', server });
-    passWithoutVoters(lab, 100);
-    done(lab, 'fence');
+    lab.passWithoutVoters(100);
+    lab.performed('fence', 5);
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'disarm', server });
   });
 
@@ -395,7 +380,7 @@ describe('the watchdog of the local server', () => {
     ]);
     const guard = { ...lab.state.guard, waivedReplicas: 1 };
     expect(finalWatchdogCommand({ ...lab.state, guard })?.kind, 'during a full sync').to.equal('renew');
-    passWithoutVoters(lab, 800);
+    lab.passWithoutVoters(800);
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });
 });

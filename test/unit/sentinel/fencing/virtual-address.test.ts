@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { Action } from '../../../../sentinel/model/action.js';
 import { inspect } from '../../../../sentinel/core.js';
 import { E, Lab, M, S, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { stored, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 const settings = { lease, hasVirtualAddress: true };
@@ -9,41 +9,26 @@ type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
 
 /** The master's local monitor, whose server is about to be unfenced. */
 function localMonitor(): Lab {
-  const lab = Lab.healthy({ self: 5, settings }).passHealthy(300);
-  grant(lab);
-  return lab;
+  return Lab.healthy({ self: 5, settings }).passHealthy(300).grantLease();
 }
 
 /** The same local monitor with an unfenced server and the addresses on its host. */
 function holder(): Lab {
-  const lab = unfenced(localMonitor());
+  const lab = localMonitor().performed('unfence', 5);
   addressed(lab, 'claimVirtualAddress');
   lab.take();
   return lab;
-}
-
-function unfenced(lab: Lab): Lab {
-  return lab.feed({ kind: 'performed', action: 'unfence', server: S(5), result: { isDone: true, position: null } });
-}
-
-function grant(lab: Lab): void {
-  lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
 }
 
 function addressed(lab: Lab, action: AddressAction, isDone = true): void {
   lab.feed({ kind: 'virtualAddressMoved', action, result: isDone ? { isDone } : { isDone, reason: 'no permission' } });
 }
 
-/** Time passes and the server responds, but no voter does. */
-function passWithoutVoters(lab: Lab, ms: number): void {
-  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerProbes();
-}
-
 describe('the virtual addresses of a group', () => {
   it('are claimed when the server of the local monitor is unfenced, and not before', () => {
     const lab = localMonitor();
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
-    unfenced(lab);
+    lab.performed('unfence', 5);
     const [claim, ...more] = lab.wanted('claimVirtualAddress');
     expect(more).to.deep.equal([]);
     expect(claim?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
@@ -51,25 +36,25 @@ describe('the virtual addresses of a group', () => {
 
   it('are prepared once on the host of the next master, and on no other host', () => {
     const groupState = groupStateOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
-    const target = Lab.healthy({ self: 6, settings }).hear(7, { kind: 'groupState', groupState }).passHealthy(100);
+    const target = Lab.healthy({ self: 6, settings }).learn(7, groupState).passHealthy(100);
     expect(target.wanted('prepareVirtualAddress')).to.have.length(1);
-    const other = Lab.healthy({ self: 7, settings }).hear(6, { kind: 'groupState', groupState }).passHealthy(100);
+    const other = Lab.healthy({ self: 7, settings }).learn(6, groupState).passHealthy(100);
     expect(other.wanted('prepareVirtualAddress')).to.deep.equal([]);
   });
 
   it('are prepared again when a fenced server is unfenced', () => {
     expect(localMonitor().wanted('prepareVirtualAddress')).to.have.length(1);
     const lab = holder();
-    passWithoutVoters(lab, 800);
+    lab.passWithoutVoters(800);
     addressed(lab, 'releaseVirtualAddress');
-    lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
+    lab.performed('fence', 5);
     lab.take();
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('prepareVirtualAddress')).to.have.length(1);
   });
 
   it('are reported when they are on the host', () => {
-    const lab = unfenced(localMonitor());
+    const lab = localMonitor().performed('unfence', 5);
     expect(inspect(lab.state).virtualAddress).to.equal('claiming');
     addressed(lab, 'claimVirtualAddress');
     expect(inspect(lab.state).virtualAddress).to.equal('held');
@@ -79,18 +64,18 @@ describe('the virtual addresses of a group', () => {
   it('are extended whenever the lease is renewed', () => {
     const lab = holder();
     const before = lab.state.virtualAddress.untilMs;
-    passWithoutVoters(lab, 250);
+    lab.passWithoutVoters(250);
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
-    grant(lab);
+    lab.grantLease();
     expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.be.greaterThan(before + 100);
     expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
   });
 
   it('are released together with the fence, before the lease expires', () => {
     const lab = holder();
-    passWithoutVoters(lab, 500);
+    lab.passWithoutVoters(500);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
-    passWithoutVoters(lab, 300);
+    lab.passWithoutVoters(300);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', timeoutMs: 200 }]);
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     addressed(lab, 'releaseVirtualAddress');
@@ -104,10 +89,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are released immediately when another server is master', () => {
-    const lab = holder().hear(6, {
-      kind: 'groupState',
-      groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
-    });
+    const lab = holder().learn(6, groupStateOf({ epoch: E(2), version: 2, master: S(6) }));
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
@@ -133,13 +115,13 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('that could not be claimed are claimed again with the next lease, and the master stays unfenced', () => {
-    const lab = unfenced(localMonitor());
+    const lab = localMonitor().performed('unfence', 5);
     addressed(lab, 'claimVirtualAddress', false);
     expect(lab.notes().join()).to.include('no permission');
     expect(lab.wanted('fence')).to.deep.equal([]);
     lab.take();
-    passWithoutVoters(lab, 250);
-    grant(lab);
+    lab.passWithoutVoters(250);
+    lab.grantLease();
     expect(lab.wanted('claimVirtualAddress')).to.have.length(1);
     addressed(lab, 'claimVirtualAddress');
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
@@ -147,17 +129,17 @@ describe('the virtual addresses of a group', () => {
 
   it('stay while a restarted local monitor asks for its lease, and are released if it gets none', () => {
     const lab = Lab.healthy({ self: 5, settings });
-    passWithoutVoters(lab, 400);
+    lab.passWithoutVoters(400);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(200);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
   it('stay while a restarted local monitor that has its lease unfences the server', () => {
     const lab = Lab.healthy({ self: 5, settings });
-    passWithoutVoters(lab, 400);
-    grant(lab);
-    passWithoutVoters(lab, 200);
+    lab.passWithoutVoters(400);
+    lab.grantLease();
+    lab.passWithoutVoters(200);
     expect(lab.state.guard.state).to.equal('unfencing');
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
   });
@@ -173,9 +155,9 @@ describe('the virtual addresses of a group', () => {
 
   it('are neither claimed nor released in a group that has none', () => {
     const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
-    grant(lab);
-    unfenced(lab);
-    passWithoutVoters(lab, 800);
+    lab.grantLease();
+    lab.performed('unfence', 5);
+    lab.passWithoutVoters(800);
     expect([...lab.wanted('claimVirtualAddress'), ...lab.wanted('releaseVirtualAddress')]).to.deep.equal([]);
     expect(inspect(lab.state).virtualAddress).to.equal(null);
   });
@@ -232,10 +214,10 @@ describe('the virtual addresses of a group', () => {
     demoting(lab);
     expect(lab.leadership).to.equal('demoting');
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
-    ended(lab, 'follow', 5);
+    lab.performed('follow', 5);
     expect(lab.leadership).to.equal('promoting');
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
-    ended(lab, 'promote', 6);
+    lab.performed('promote', 6);
     expect(lab.leadership).to.equal('promoting');
     addressed(lab, 'releaseVirtualAddress', false);
     lab.pass(60);
@@ -248,15 +230,15 @@ describe('the virtual addresses of a group', () => {
   it('cause a switchover to roll back when they cannot be removed', () => {
     const lab = holder();
     demoting(lab);
-    ended(lab, 'follow', 5);
-    ended(lab, 'promote', 6);
+    lab.performed('follow', 5);
+    lab.performed('promote', 6);
     lab.take();
     addressed(lab, 'releaseVirtualAddress', false);
     for (let n = 0; n < 20; n++) lab.pass(lab.state.config.switchoverTimeoutMs / 20).meet({}, {});
     expect(lab.leadership).to.equal('reverting');
     expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), unfences: false, isReturn: true });
-    ended(lab, 'promote', 5);
-    for (const n of [6, 7]) stored(lab, n);
+    lab.performed('promote', 5);
+    stored(lab);
     lab.see(5, reportOf('master', { isFenced: false })).pass(1100);
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(5) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_ROLLED_BACK' });
@@ -266,33 +248,11 @@ describe('the virtual addresses of a group', () => {
 /** Runs a switchover to server 6 until the old master is told to follow. */
 function demoting(lab: Lab): void {
   lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
-  for (const n of [6, 7]) vote(lab, n);
-  for (const n of [6, 7]) stored(lab, n);
+  vote(lab, true);
+  stored(lab);
   lab.pass(5).see(5, reportOf('master')).see(6, reportOf('replica')).pass(5);
-  ended(lab, 'hold', 5);
+  lab.performed('hold', 5);
   lab.see(6, reportOf('replica'));
-}
-
-function ended(lab: Lab, action: Action, n: number): void {
-  lab.feed({ kind: 'performed', action, server: S(n), result: { isDone: true, position: null } });
-}
-
-function vote(lab: Lab, n: number): void {
-  const epoch = lab.state.record.promised;
-  const granted = {
-    isGranted: true,
-    refusal: null,
-    freeInMs: 0,
-    promised: epoch,
-    groupState: null,
-    highWaterMark: null,
-  } as const;
-  lab.hear(n, { kind: 'vote', epoch, ...granted });
-}
-
-function stored(lab: Lab, n: number): void {
-  const { promised, groupState } = lab.state.record;
-  lab.hear(n, { kind: 'written', epoch: promised, version: groupState?.version ?? 0, isStored: true, promised });
 }
 
 /** All notes except the one about the lease, which is not renewed in these tests. */

@@ -8,6 +8,8 @@ const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', group
 
 /** A voter that is not the local monitor, long after its start. */
 const voter = (): Lab => Lab.healthy({ self: 6, settings: { lease } }).passHealthy(1100);
+/** A voter that promised a lease 100 ms ago, and has found the master down since. */
+const boundVoter = (): Lab => voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
 /** The master's local monitor, long after its start. */
 const localMonitor = (): Lab => Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100);
 
@@ -30,7 +32,7 @@ describe('a voter and the lease', () => {
   }
 
   it('votes for no other monitor until the promise has expired, and sends the candidate the remaining time', () => {
-    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
+    const lab = boundVoter();
     lab.hear(7, candidacy);
     const refused = lab.sent('vote').at(-1);
     expect(refused).to.include({ isGranted: false, freeInMs: 900 });
@@ -40,7 +42,7 @@ describe('a voter and the lease', () => {
   });
 
   it('defers its response to a candidate when the promise is about to expire', () => {
-    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
+    const lab = boundVoter().pass(850);
     lab.hear(7, candidacy);
     expect(lab.sent('vote')).to.deep.equal([]);
     lab.meet().pass(51);
@@ -48,16 +50,13 @@ describe('a voter and the lease', () => {
   });
 
   it('does not vote for a candidate that was lost while it waited', () => {
-    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
-    lab
-      .hear(7, candidacy)
-      .feed({ kind: 'unlinked', peer: M(7), isClosed: true })
-      .pass(100);
+    const lab = boundVoter().pass(850);
+    lab.hear(7, candidacy).lose(7).pass(100);
     expect(lab.state.record.votedFor).to.not.equal(M(7));
   });
 
   it('votes immediately when the local monitor has released its lease', () => {
-    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
+    const lab = boundVoter();
     lab.hear(5, { kind: 'release' }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
@@ -100,7 +99,7 @@ describe('a voter and the lease', () => {
     for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
     const untilMs = lab.now + 1500;
     const groupState = groupStateOf({ version: 2 });
-    lab.pass(10).hear(5, { kind: 'groupState', groupState });
+    lab.pass(10).learn(5, groupState);
     lab.hear(5, asks({ version: groupState, lease: { lengthMs: 500 } }));
     expect(lab.sent('leased')).to.have.length(2);
     expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
@@ -142,7 +141,7 @@ describe('a local monitor and the lease', () => {
     lab.hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.refusal).to.deep.equal({ kind: 'masterUnfenced', master: S(5) });
     expect(lab.state.leadership.state).to.equal('idle');
-    lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
+    lab.performed('fence', 5);
     lab.hear(7, { ...candidacy, epoch: E(3) });
     expect(lab.sent('vote').at(-1)).to.include({ isGranted: true });
   });
@@ -177,7 +176,7 @@ describe('a local monitor and the lease', () => {
   it('drops its lease when another server is master', () => {
     const lab = localMonitor();
     lab.hear(6, { kind: 'leased', seq: lab.state.pace.seq });
-    lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }) });
+    lab.learn(6, groupStateOf({ epoch: E(2), version: 2, master: S(6) }));
     expect(lab.state.lease.heldUntilMs).to.equal(Number.NEGATIVE_INFINITY);
   });
 });
@@ -194,7 +193,7 @@ describe('a silent local monitor', () => {
     ['is not gone if it was heard from recently', silent(600), false],
     ['is not gone before two leases have passed', silent(1950), false],
     ['is gone after two leases', silent(2000), true],
-    ['is gone when its process has exited', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: true }), true],
+    ['is gone when its process has exited', silent(0).lose(5), true],
     [
       'is not gone when only its link has closed',
       silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: false }),
@@ -208,11 +207,7 @@ describe('a silent local monitor', () => {
   }
 
   it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be unfencing it', () => {
-    const lab = Lab.healthy({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
-      kind: 'unlinked',
-      peer: M(5),
-      isClosed: true,
-    });
+    const lab = Lab.healthy({ self: 6, settings: { lease, downAfterMs: 500 } }).lose(5);
     const ask = (): string | undefined => {
       const epoch = E(lab.state.record.promised + 1);
       lab.take();

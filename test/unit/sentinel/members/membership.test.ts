@@ -5,10 +5,9 @@ import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.j
 import { eventDetail } from '../../../../src/texts/events.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
-import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-const DONE = { isDone: true, position: null } as const;
 const FORMER = { monitor: M(7), server: S(7), atUnixMs: 1_767_225_600_000 };
 
 /** The members are 5, 6 and 7, and 8 is being added. */
@@ -69,12 +68,12 @@ describe('a monitor, while the voters change,', () => {
   });
 
   it('links with the next voters', () => {
-    const lab = Lab.healthy().hear(5, { kind: 'groupState', groupState: joint() });
+    const lab = Lab.healthy().learn(5, joint());
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(8), isFormer: false });
   });
 
   it('keeps the link with a removed monitor, so that this monitor can hear of its removal', () => {
-    const lab = Lab.healthy().hear(5, { kind: 'groupState', groupState: without7() });
+    const lab = Lab.healthy().learn(5, without7());
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(7), isFormer: true });
     expect(lab.wanted('detach')).to.deep.equal([{ kind: 'detach', server: S(7) }]);
     expect(lab.emitted()).to.include('memberRemoved');
@@ -85,9 +84,7 @@ describe('a group state from a non-member', () => {
   /** The group state of 6 has only 5 and 6 as voters. */
   const versionAfter = (from: number, voters: readonly number[]) => {
     const groupState = groupStateOf({ version: 9, voters: voters.map(M) });
-    return Lab.healthy()
-      .hear(5, { kind: 'groupState', groupState: without7() })
-      .hear(from, { kind: 'groupState', groupState }).state.record.groupState?.version;
+    return Lab.healthy().learn(5, without7()).learn(from, groupState).state.record.groupState?.version;
   };
 
   it('is adopted if it names both monitors, since this one may have learned an old state after losing its disk', () => {
@@ -104,10 +101,7 @@ describe('a candidate that learns of other voters', () => {
     const lab = Lab.healthy({ self: 5, settings: { quorum: null } }).ask({ kind: 'order', order: [S(5), S(7), S(6)] });
     expect(lab.leadership).to.equal('campaigning');
     const former = [6, 7].map((n) => ({ ...FORMER, monitor: M(n), server: S(n) }));
-    return lab.hear(6, {
-      kind: 'groupState',
-      groupState: groupStateOf({ epoch: E(epoch), version: 5, voters: [M(5)], former }),
-    });
+    return lab.learn(6, groupStateOf({ epoch: E(epoch), version: 5, voters: [M(5)], former }));
   };
 
   it('does not lead an epoch in which another monitor was elected and left it as the only voter', () => {
@@ -194,7 +188,7 @@ describe('a voter that promised a lease', () => {
 
   it('remembers the promise of older voters when the local monitor renews its lease after a first change', () => {
     const [four, five] = [[5, 6, 7, 8].map(M), [5, 6, 7, 8, 9].map(M)];
-    const lab = promised().hear(5, { kind: 'groupState', groupState: joint({ version: 3, voters: four, next: null }) });
+    const lab = promised().learn(5, joint({ version: 3, voters: four, next: null }));
     lab.pass(300).hear(5, heartbeatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
     expect(lab.state.lease.given?.groupState.version).to.equal(3);
     const second = joint({ version: 4, voters: four, next: { order: [S(5)], voters: five, former: [] } });
@@ -213,7 +207,7 @@ describe('a voter that promised a lease', () => {
 
 describe('a removed host', () => {
   const removed = (settings: Partial<CoreConfig> = {}): Lab =>
-    Lab.healthy({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'groupState', groupState: without7() });
+    Lab.healthy({ self: 7, settings: { lease, ...settings } }).learn(5, without7());
 
   it('reports its removal, and the command that adds it again', () => {
     const lab = removed();
@@ -228,7 +222,7 @@ describe('a removed host', () => {
 
   for (const actsFrom of ['anywhere', 'own-host'] as const) {
     it(`fences its server when it comes back as a master, with actsFrom: ${actsFrom}`, () => {
-      const lab = removed({ actsFrom }).feed({ kind: 'performed', action: 'fence', server: S(7), result: DONE });
+      const lab = removed({ actsFrom }).performed('fence', 7);
       lab.take();
       lab
         .pass(600)
@@ -250,7 +244,7 @@ describe('a removed host', () => {
     lab.take();
     lab.hear(7, heartbeatOf({ promised: E(500), leads: E(500) }));
     lab.hear(7, { kind: 'write', epoch: E(2), groupState: groupStateOf({ epoch: E(2), version: 9 }) });
-    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    lab.learn(7, groupStateOf({ version: 2 }));
     expect(lab.state.record.groupState).to.deep.equal(without7());
     expect(lab.sent('groupState')).to.deep.equal([{ kind: 'groupState', groupState: without7() }]);
     expect(lab.sent('written')).to.deep.equal([]);
@@ -274,8 +268,7 @@ function electing(): Lab {
 }
 
 function granted() {
-  const rest = { refusal: null, freeInMs: 0, promised: E(2), groupState: joint(), highWaterMark: null } as const;
-  return { kind: 'vote', epoch: E(2), isGranted: true, ...rest } as const;
+  return voteOf(E(2), { groupState: joint() });
 }
 
 function majorities<T>(all: readonly T[]): readonly (readonly T[])[] {

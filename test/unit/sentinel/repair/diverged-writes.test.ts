@@ -13,8 +13,7 @@ const returned = (position: Position | null, change: Partial<ServerReport> = {})
 function afterReturn(report: ServerReport, self = 6): Lab {
   const lab = Lab.healthy({ self, settings: LEASE });
   lab.see(5, MASTER).passHealthy(600);
-  if (self === 6)
-    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+  if (self === 6) lab.performed('fence', 6);
   lab.take();
   lab.passHealthy(10).see(6, report);
   return lab.passHealthy(1200);
@@ -79,7 +78,7 @@ describe('saving the diverged writes of a returning server', () => {
       const views = [viewOf(S(5), { role: 'master', follows: null, position: at(3000, 'h2', latest, first) })];
       const lab = Lab.healthy({ self: 6, settings: LEASE }).meet({ views });
       lab.see(5, reportOf('master', { position: at(3000, 'h2', latest) })).passHealthy(600);
-      lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+      lab.performed('fence', 6);
       lab
         .passHealthy(10)
         .see(6, returned(at(offset)))
@@ -94,7 +93,7 @@ describe('saving the diverged writes of a returning server', () => {
     lab.see(6, returned(at(900), { isFenced: false }));
     lab.passHealthy(1000);
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
-    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+    lab.performed('fence', 6);
     lab.passHealthy(200);
     expect(lab.wanted('follow')).to.have.length(1);
   });
@@ -110,7 +109,7 @@ describe('saving the diverged writes of a returning server', () => {
   ] as const) {
     it(`the master’s local monitor saves the diverged writes of ${what} only when its local monitor stays absent`, () => {
       const lab = afterReturn(report, 5);
-      lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+      lab.lose(6);
       const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = report): void => {
         for (let passedMs = 0; passedMs < ms; passedMs += 50) {
           lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
@@ -133,7 +132,7 @@ describe('saving the diverged writes of a returning server', () => {
   for (const isFenced of [true, false]) {
     it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an unfenced server has its diverged writes saved'}, if it seems to have no writes of its own`, () => {
       const lab = afterReturn(returned(at(900)), 5);
-      lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+      lab.lose(6);
       for (let n = 0; n < 20; n++) {
         lab
           .hear(7, heartbeatOf(lab))
@@ -186,7 +185,7 @@ describe('saving the diverged writes of a returning server', () => {
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) });
     lab.see(6, returned(at(1018), { instance: 'i2' })).passHealthy(100);
-    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+    lab.performed('fence', 6);
     lab.passHealthy(5300);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
   });

@@ -47,7 +47,7 @@ describe('reconciling servers', () => {
 
   it('the master’s local monitor does it when the server’s local monitor is absent', () => {
     const lab = stray(5);
-    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    lab.lose(6);
     for (let n = 0; n < 20; n++) {
       lab
         .hear(7, { ...beat(), ...lab.echo(), views: [] })
@@ -76,7 +76,7 @@ describe('reconciling servers', () => {
     const self = 5;
     const settings = { parallelSyncs: 1 };
     const lab = Lab.healthy({ self, settings, record: recordOf({ promised: E(1) }) });
-    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true }).feed({ kind: 'unlinked', peer: M(7), isClosed: true });
+    lab.lose(6).lose(7);
     lab.state.peers.set(M(7), { ...peerOf(lab), heardAtMs: lab.now });
     for (let n = 0; n < 30; n++) {
       lab.state.peers.set(M(7), {
@@ -96,17 +96,14 @@ describe('reconciling servers', () => {
   it('waits while a change is in progress, and without a quorum', () => {
     const changing = new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(7) }) }) });
     changing.meet().see(6, reportOf('replica', misdirected));
-    const alone = stray(6)
-      .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
-      .feed({ kind: 'unlinked', peer: M(7), isClosed: true })
-      .pass(3000);
+    const alone = stray(6).lose(5).lose(7).pass(3000);
     for (const lab of [changing, alone]) expect(lab.wanted('follow')).to.have.length(0);
   });
 
   it('continues when the disk of this monitor has failed, but not when it has lost its persistent state', () => {
     const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passHealthy(900);
     expect(mute.wanted('follow')).to.have.length(1);
-    const forgetful = stray(6).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    const forgetful = stray(6).lose(5);
     const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, durableEpoch: E(2) }];
     for (let n = 0; n < 20; n++) forgetful.hear(7, heartbeatOf({ echoes })).answerProbes().pass(50);
     expect(forgetful.wanted('follow')).to.have.length(0);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import type { View } from '../../../../sentinel/model/message.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
-import { Lab, M, S, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, recordOf, reportOf, groupStateOf, viewsWith } from '../../../kit/worlds/lab.js';
 
 const FAULTY = { kind: 'faulty', fault: 'unhealthy', detail: 'status 503' } as const;
 const noGroupState = recordOf({ groupState: null, votedFor: null });
@@ -49,7 +49,7 @@ describe('the notes below the table', () => {
     ['a master that was fenced by hand', () => peersReport({ evidence: 'fenced' }), ['it was fenced manually']],
     [
       'only that this host is not a member, if it is not',
-      () => Lab.healthy({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
+      () => Lab.healthy({ self: 9 }).lose(7),
       ['This monitor is not a member of group telemetry yet. On a member: ts add host 10.0.0.9.'],
     ],
     [
@@ -130,7 +130,7 @@ function refusing(obstacle: string | null): Lab {
 
 /** Both peers report this view of the master. */
 function peersReport(change: Partial<View>, settings: Partial<CoreConfig> = {}): Lab {
-  const views = [viewOf(S(5), { role: 'master', ...change }), viewOf(S(6)), viewOf(S(7))];
+  const views = viewsWith({ role: 'master', ...change });
   return Lab.healthy({ settings }).meet({ views }, { views });
 }
 

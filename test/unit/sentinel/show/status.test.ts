@@ -6,7 +6,7 @@ import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { Lab, M, S, at, groupStateOf, recordOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, groupStateOf, recordOf, reportOf, viewOf, viewsWith } from '../../../kit/worlds/lab.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
@@ -24,19 +24,18 @@ const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', targ
 
 /** Both peers report this view of server 5. */
 function peersReport(change: Partial<View>): Lab {
-  const views = [viewOf(S(5), change), viewOf(S(6)), viewOf(S(7))];
+  const views = viewsWith(change);
   return Lab.healthy().meet({ views }, { views });
 }
 
 const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
 
-/** The last change was long ago. */
 /** The last change was long ago, although its leader's clock was an hour ahead. */
 const settled = (): Lab => Lab.healthy({ record: recordOf({ groupState: groupStateOf({ sinceUnixMs: 3_600_000 }) }) });
 
 /** The master requires two replicas, and one has lost its link. */
 function fewReplicas(): Lab {
-  const views = [viewOf(S(5), { role: 'master', refusal: 'few-replicas' }), viewOf(S(6)), viewOf(S(7))];
+  const views = viewsWith({ role: 'master', refusal: 'few-replicas' });
   const lab = Lab.healthy({ settings: { minHealthyReplicas: 2 } }).see(7, reportOf('replica', linkDown));
   return lab.meet({ views }, { views });
 }
@@ -114,11 +113,7 @@ describe('the status of a server', () => {
     ['refuses writes (misconfigured)', 5, () => peersReport({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => peersReport({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
-    [
-      'unfenceable',
-      5,
-      () => Lab.healthy({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true }),
-    ],
+    ['unfenceable', 5, () => Lab.healthy({ settings: { lease } }).lose(5)],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
     [
       'sync lost',

@@ -14,7 +14,7 @@ import { perform, type ModelAction } from '../../../../../tools/simulator/model/
 import type { Host } from '../../../../../tools/simulator/model/host.js';
 import type { Observer } from '../../../../../tools/simulator/model/cluster.js';
 import { World, type WorldOptions } from '../../../../../tools/simulator/world/world.js';
-import { E, M, S, heartbeatOf, recordOf, groupStateOf } from '../../../../kit/worlds/lab.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
@@ -35,9 +35,7 @@ describe('the election checker', () => {
   it('detects two votes of one voter in an epoch, on its disk or in its messages', () => {
     const { watch, host } = onElections();
     watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
-    const vote = { kind: 'vote', epoch: E(2), isGranted: true, promised: E(2) } as const;
-    const message = { ...vote, refusal: null, freeInMs: 0, groupState: null, highWaterMark: null };
-    expect(() => watch.onEffect?.(host(5), { kind: 'send', to: M(6), message })).to.throw('voted for');
+    expect(() => watch.onEffect?.(host(5), { kind: 'send', to: M(6), message: voteOf(E(2)) })).to.throw('voted for');
   });
 
   it('detects a leader without a majority, and two different group states with the same version', () => {
@@ -116,20 +114,12 @@ describe('the late action checker', () => {
 describe('the durability checker', () => {
   const disk = recordOf({ promised: E(2), votedFor: M(6), longestLeaseMs: 500 });
   const backing = { to: M(6), disk, lengthMs: 500 };
-  const vote = {
-    kind: 'vote',
-    isGranted: true,
-    refusal: null,
-    freeInMs: 0,
-    groupState: null,
-    highWaterMark: null,
-  } as const;
   const newer = groupStateOf({ version: 2 });
   for (const [name, message, isTrue] of [
     ['a heartbeat of a later epoch, with a later group state', heartbeatOf({ promised: E(3), version: newer }), true],
-    ['the vote that is on disk', { ...vote, epoch: E(2), promised: E(2) }, true],
-    ['a vote in another epoch', { ...vote, epoch: E(3), promised: E(3) }, false],
-    ['a refusal', { ...vote, isGranted: false, epoch: E(9), promised: E(2) }, true],
+    ['the vote that is on disk', voteOf(E(2)), true],
+    ['a vote in another epoch', voteOf(E(3)), false],
+    ['a refusal', voteOf(E(2), { isGranted: false, epoch: E(9) }), true],
     ['a request in a later epoch', { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null }, true],
     ['a write of a later group state', { kind: 'write', epoch: E(2), groupState: newer }, true],
     [
@@ -147,7 +137,7 @@ describe('the durability checker', () => {
 
   it('refuses a promise that is longer than the one on disk, and a vote for another candidate', () => {
     expect(unpersistedPromise({ kind: 'leased', seq: 1 }, { ...backing, lengthMs: 501 })).not.to.equal(null);
-    expect(unpersistedPromise({ ...vote, epoch: E(2), promised: E(2) }, { ...backing, to: M(7) })).not.to.equal(null);
+    expect(unpersistedPromise(voteOf(E(2)), { ...backing, to: M(7) })).not.to.equal(null);
   });
 });
 
