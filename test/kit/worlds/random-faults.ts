@@ -4,6 +4,8 @@ import * as fc from 'fast-check';
 import { bySuite } from '../sweeps.js';
 import { watchElections } from '../../../tools/simulator/checkers/elections.js';
 import { watchDurability } from '../../../tools/simulator/checkers/durability.js';
+import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
+import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import { watchMembers } from '../../../tools/simulator/checkers/members.js';
 import { watchPromotions } from '../../../tools/simulator/checkers/promotions.js';
 import { HOST_FAULTS, injectFault, repair, type Fault } from '../../../tools/simulator/scenario/faults.js';
@@ -21,6 +23,9 @@ export const CORE_CHECKERS: NonNullable<WorldOptions['watch']> = [
   watchPromotions,
   watchMembers,
 ];
+
+/** With these, a world also throws as soon as two servers accept writes, or one does without a lease. */
+export const LEASE_CHECKERS = [...CORE_CHECKERS, watchWriters, watchLeases];
 
 /** Options for fast-check: this fraction of 60 fixed plans (12 in a short suite), or of `CORE_RUNS` random ones if that is set. */
 export function runs(part: number): { readonly numRuns: number; readonly seed?: number } {

@@ -1,14 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
-import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import type { Observer } from '../../../tools/simulator/model/cluster.js';
 import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { injectFault, repair } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
 import { S } from '../../kit/worlds/lab.js';
-import { CORE_CHECKERS, plans, runs } from '../../kit/worlds/random-faults.js';
+import { plans, runs, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { startFenced, switchOverTo6 } from '../../kit/worlds/world-steps.js';
 
 const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 }, hasTokens: true } as const;
 
@@ -17,9 +16,9 @@ function healthyGroup(seed = 1) {
   const watchAnswers = (): Observer => ({
     onEffect: (_, effect) => void (effect.kind === 'answer' && answers.set(effect.id, effect.outcome.kind)),
   });
-  const watch = [...CORE_CHECKERS, watchWriters, watchLeases, watchAnswers];
+  const watch = [...LEASE_CHECKERS, watchAnswers];
   const world = new World({ seed, settings, hasWatchdog: true, watch });
-  for (const server of world.servers.values()) server.startsFenced = true;
+  startFenced(world);
   world.run(3000);
   const read = (n: number) => world.host(n).state?.record.groupState?.checkpoint ?? null;
   /** The value that each one was to replace. */
@@ -58,7 +57,7 @@ describe('the checkpoint', () => {
       const { world, answers, read, replace } = healthyGroup();
       replace(5, 'kept');
       world.run(gapMs);
-      world.request(5, 'move', { kind: 'order', order: [S(6), S(5), S(7)] });
+      switchOverTo6(world);
       world.run(2000);
       expect([answers.get('move'), read(6)], `after ${gapMs} ms`).to.deep.equal(['masterSwitched', 'kept']);
     }

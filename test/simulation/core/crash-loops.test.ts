@@ -5,6 +5,7 @@ import { World } from '../../../tools/simulator/world/world.js';
 import { prospectText } from '../../../src/texts/forecast-text.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { S } from '../../kit/worlds/lab.js';
+import { startFenced } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
@@ -133,7 +134,7 @@ function begin(settings: Partial<CoreConfig> = {}, servers = 3): World {
   const world = new World({
     servers,
     settings: { lease, ...settings },
-    prepare: (made) => made.servers.forEach((server) => void (server.startsFenced = true)),
+    prepare: startFenced,
   });
   world.run(3000);
   return world;

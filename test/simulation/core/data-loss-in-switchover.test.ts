@@ -1,7 +1,8 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
+import { isHealthy } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
+import { switchOverTo6, writableOffsets } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const BYTES = 5000;
@@ -23,14 +24,13 @@ describe('a master that restarts without its data during a switchover', () => {
         world.run(3000);
         for (const host of world.hosts.values()) host.diskMs = diskMs;
         world.server(6).failsToPromote = isUndone;
-        world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+        switchOverTo6(world);
         world.run(afterMs);
         world.killServer(5);
         world.server(5).restart('empty');
         world.run(2000);
         world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isHealthy(world));
-        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
-        expect(offsets, `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
+        expect(writableOffsets(world), `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
       }
     });
   }

@@ -1,11 +1,10 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
-import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import { isHealthy, summaryOf, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { M, S } from '../../kit/worlds/lab.js';
-import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { startFenced, switchOverTo6 } from '../../kit/worlds/world-steps.js';
+import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
 describe('a local monitor that has voted for another monitor', () => {
   it('gets no lease from a voter that missed the election, when its server is back', () => {
@@ -95,7 +94,7 @@ describe('a switchover whose leader exits during the rollback, and whose success
 
   function afterRollback(): World {
     const world = healthyWorld();
-    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    switchOverTo6(world);
     world.runUntil('the demotion', () => world.state(5).leadership.state === 'demoting');
     world.server(6).slowMs = 700;
     world.runUntil('the way back', () => world.state(5).leadership.state === 'reverting');
@@ -153,7 +152,7 @@ describe('an empty successor alongside a replica that cannot be promoted', () =>
 describe('a switchover whose final group state reached no disk', () => {
   it('is finished if the successor has accepted writes, although the old master restarts as a master', () => {
     const world = healthyWorld();
-    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    switchOverTo6(world);
     world.runUntil('the promotion', () => world.state(5).leadership.state === 'promoting');
     for (const host of world.hosts.values()) host.diskMs = 400;
     world.runUntil('the successor', () => world.server(6).isWritable);
@@ -236,7 +235,7 @@ describe('a switchover on disks that take six seconds per write', () => {
   it('is answered when it completes, and is not abandoned earlier', () => {
     const world = healthyWorld();
     for (const n of [5, 6, 7]) world.host(n).diskMs = 6000;
-    world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    switchOverTo6(world, 7);
     world.runUntil('the answer', () => world.answers.has('move'), 60_000);
     expect(world.answers.get('move')).to.include({ isDone: true });
   });
@@ -254,9 +253,9 @@ function healthyWorld(hosts = 3): World {
     monitors: hosts,
     servers: hosts,
     settings,
-    watch: [...CORE_CHECKERS, watchWriters, watchLeases],
+    watch: LEASE_CHECKERS,
   });
-  for (const server of world.servers.values()) server.startsFenced = true;
+  startFenced(world);
   world.run(3000);
   world.write(world.server(5), 100);
   world.run(9000);

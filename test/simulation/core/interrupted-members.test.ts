@@ -1,8 +1,6 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../sentinel/model/ids.js';
-import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
-import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import {
   agreedMaster,
   hasNoChangeUnderway,
@@ -12,7 +10,7 @@ import {
 } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
-import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
@@ -64,7 +62,7 @@ function play(change: Change, { lost, leases }: FaultCase, step: number | null):
     servers: 4,
     members: change.members,
     settings: { quorum: null, ...(leases ? { lease } : {}) },
-    watch: leases ? [...CORE_CHECKERS, watchWriters, watchLeases] : CORE_CHECKERS,
+    watch: leases ? LEASE_CHECKERS : CORE_CHECKERS,
     onEffect: (monitor, effect) => {
       if (!isArmed || !isStep(world.monitor(lost), monitor, effect)) return true;
       return count++ !== step;

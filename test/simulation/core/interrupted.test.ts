@@ -5,6 +5,7 @@ import { bySuite } from '../../kit/sweeps.js';
 import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
+import { switchOverTo6 } from '../../kit/worlds/world-steps.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
@@ -23,15 +24,12 @@ interface Change {
 
 const CHANGES: readonly Change[] = [
   { name: 'failover', begin: (world) => world.killServer(5) },
-  {
-    name: 'switchover',
-    begin: (world) => world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) }),
-  },
+  { name: 'switchover', begin: (world) => switchOverTo6(world, 7) },
   {
     name: 'switchover that goes back',
     begin: (world) => {
       world.server(6).failsToPromote = true;
-      world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+      switchOverTo6(world);
     },
   },
 ];

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
+import { switchOverTo6 } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
 /** Timeout from the return of the power until clients can write, virtual ms. */
@@ -11,10 +12,7 @@ describe('a site-wide power failure in the middle of a change', function () {
   this.timeout(180_000);
   for (const [what, begin] of [
     ['failover', (world: World) => world.killServer(5)],
-    [
-      'switchover',
-      (world: World) => world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) }),
-    ],
+    ['switchover', (world: World) => switchOverTo6(world)],
   ] as const) {
     it(`ends with a master again, although no server knows its lineage: ${what}`, () => {
       let step = 0;

@@ -5,6 +5,7 @@ import type { ModelServer } from '../../../tools/simulator/model/model-server.js
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
+import { switchOverTo6, writableOffsets } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const SAVED = 5000;
@@ -23,6 +24,14 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     world.runUntil('first group state', () => isHealthy(world));
     world.write(world.server(5), SAVED);
     world.run(3000);
+    return world;
+  }
+
+  /** The replicas have writes that the master's snapshot lacks, and the monitors have seen them. */
+  function withUnsavedWrites(settings: Parameters<typeof started>[0] = { lease }): World {
+    const world = started(settings);
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
     return world;
   }
 
@@ -45,8 +54,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
         world.write(world.server(5), UNSAVED);
         world.run(quietMs);
         crash(world, world.server(5), downMs);
-        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
-        expect(offsets, `down for ${downMs} ms`).to.deep.equal([SAVED + UNSAVED]);
+        expect(writableOffsets(world), `down for ${downMs} ms`).to.deep.equal([SAVED + UNSAVED]);
       }
     });
   }
@@ -59,8 +67,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
       world.killServer(5);
       world.server(5).restart('empty');
       world.run(4000);
-      const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
-      expect(offsets, `restart after ${afterMs} ms`).to.deep.equal([SAVED]);
+      expect(writableOffsets(world), `restart after ${afterMs} ms`).to.deep.equal([SAVED]);
     }
   });
 
@@ -87,10 +94,8 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     ['all replicas have long been disconnected', (world: World) => world.run(12_000)],
   ] as const) {
     it(`stays fenced until an operator forces it, which reports the loss, if ${what}`, () => {
-      const world = started({ lease });
+      const world = withUnsavedWrites();
       const master = world.server(5);
-      world.write(master, UNSAVED);
-      world.run(2000);
       for (const n of [6, 7]) holdBackCopy(world.server(n));
       hinder(world);
       world.run(2000);
@@ -113,10 +118,8 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     ],
   ] as const) {
     it(`continues accepting writes if ${what}`, () => {
-      const world = started(settings);
+      const world = withUnsavedWrites(settings);
       const master = world.server(5);
-      world.write(master, UNSAVED);
-      world.run(2000);
       for (const n of [6, 7]) holdBackCopy(world.server(n));
       hinder(world);
       restart(world, master);
@@ -204,9 +207,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('is replaced although most monitors were restarted with it', () => {
-    const world = started({ lease });
-    world.write(world.server(5), UNSAVED);
-    world.run(2000);
+    const world = withUnsavedWrites();
     for (const n of [6, 7]) holdBackCopy(world.server(n));
     for (const n of [6, 7]) world.kill(n);
     restart(world, world.server(5));
@@ -236,8 +237,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
       const world = cutPower(unaware);
       for (const n of [5, 6, 7]) world.start(n);
       world.run(5000);
-      const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
-      expect(offsets).to.deep.equal([SAVED + UNSAVED]);
+      expect(writableOffsets(world)).to.deep.equal([SAVED + UNSAVED]);
     });
   }
 
@@ -252,9 +252,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   }
 
   it('can still be replaced by replicas that were down, if it then fails permanently', () => {
-    const world = started({ lease });
-    world.write(world.server(5), UNSAVED);
-    world.run(2000);
+    const world = withUnsavedWrites();
     for (const n of [6, 7]) world.server(n).isHung = true;
     world.run(1500);
     restart(world, world.server(5));
@@ -268,7 +266,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
     world.run(1000);
-    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+    switchOverTo6(world);
     world.run(3000);
     for (const n of [5, 7]) world.server(n).priority = 0;
     world.run(3000);

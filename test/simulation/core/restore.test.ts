@@ -1,8 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { inspect, type Change, type Restore } from '../../../sentinel/index.js';
-import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
-import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import type { Cluster, Observer } from '../../../tools/simulator/model/cluster.js';
 import { isHealthy, summaryOf, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { isAwake } from '../../../tools/simulator/model/host.js';
@@ -12,7 +10,8 @@ import { injectFault, repair } from '../../../tools/simulator/scenario/faults.js
 import { startClients } from '../../../tools/simulator/world/clients.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { Lab, S, viewsWith } from '../../kit/worlds/lab.js';
-import { CORE_CHECKERS, plans, runs } from '../../kit/worlds/random-faults.js';
+import { CORE_CHECKERS, plans, runs, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { startFenced } from '../../kit/worlds/world-steps.js';
 
 const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
@@ -26,9 +25,9 @@ const watchRestore = (): Observer => ({
 });
 
 function healthyWorld(seed = 1, more: typeof CORE_CHECKERS = []): World {
-  const watch = [...CORE_CHECKERS, watchWriters, watchLeases, watchRestore, ...more];
+  const watch = [...LEASE_CHECKERS, watchRestore, ...more];
   const world = new World({ seed, settings: { lease: LEASE }, hasWatchdog: true, watch });
-  for (const server of world.servers.values()) server.startsFenced = true;
+  startFenced(world);
   world.run(3000);
   return world;
 }

@@ -1,11 +1,10 @@
 import { expect } from 'chai';
-import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
-import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
 import { agreedMaster, isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
-import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { S, reportOf } from '../../kit/worlds/lab.js';
 import { failed, inSwitchover, inRollback } from '../../kit/worlds/leadership-lab.js';
+import { startFenced } from '../../kit/worlds/world-steps.js';
+import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
 
@@ -82,9 +81,8 @@ describe('the leader of an epoch in which leases were granted', () => {
 
 /** Three healthy hosts. The world throws as soon as two servers accept writes. */
 function healthyWorld(quorum: number): World {
-  const world = new World({ settings: { lease, quorum }, watch: [...CORE_CHECKERS, watchWriters, watchLeases] });
-  for (const server of world.servers.values())
-    Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 2000 } });
+  const world = new World({ settings: { lease, quorum }, watch: LEASE_CHECKERS });
+  startFenced(world, 2000);
   world.runUntil('rest', () => isHealthy(world));
   world.run(2000);
   return world;

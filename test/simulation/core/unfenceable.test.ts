@@ -5,6 +5,7 @@ import { hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-he
 import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
+import { startFenced } from '../../kit/worlds/world-steps.js';
 
 /** A master without replicas stops accepting writes after this time. `UNFENCEABLE_MS` is a little longer. */
 const REPLICA_TIMEOUT_MS = 1000;
@@ -186,10 +187,7 @@ function healthyWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => tr
     onEffect,
     settings: { lease, downAfterMs: 500, minHealthyReplicas: null },
     watch: [...CORE_CHECKERS, watchWriters],
-    prepare: (made) => {
-      for (const server of made.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: REPLICA_TIMEOUT_MS } });
-    },
+    prepare: (made) => startFenced(made, REPLICA_TIMEOUT_MS),
   });
   world.runUntil('a healthy group', () => isHealthy(world));
   world.run(1000);

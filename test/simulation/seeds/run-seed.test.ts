@@ -4,6 +4,10 @@ import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/sce
 import { bySuite } from '../../kit/sweeps.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
+const MEMBERS = { hasMemberChanges: true };
+const MIXED = { isMixed: true };
+const UNLEASED = { hasLeases: false };
+
 describe('a simulated world', () => {
   // The suite `seeds` tries thousands.
   for (const [name, worlds, seeds] of [
@@ -36,23 +40,19 @@ describe('a simulated world', () => {
   });
 
   for (const [seed, worlds, what] of [
-    [
-      612_265_855,
-      { hasMemberChanges: true },
-      'an old master without a local monitor returns during a membership change',
-    ],
-    [612_267_545, { hasMemberChanges: true }, 'a local monitor starts beside a master that hangs'],
-    [612_254_301, { hasMemberChanges: true }, 'the only voter crashes while it adds a second one'],
+    [612_265_855, MEMBERS, 'an old master without a local monitor returns during a membership change'],
+    [612_267_545, MEMBERS, 'a local monitor starts beside a master that hangs'],
+    [612_254_301, MEMBERS, 'the only voter crashes while it adds a second one'],
     [612_268_916, {}, 'the master dies soon after an election on slow disks'],
     [813_001_706, {}, 'the local monitor of the best replica has only just started'],
     [813_001_710, {}, 'two candidates split the votes on slow links'],
-    [813_007_952, { hasLeases: false }, 'many heartbeats are sent before the first echo comes'],
+    [813_007_952, UNLEASED, 'many heartbeats are sent before the first echo comes'],
     [815_000_479, {}, 'an unfenceable master is cut off while a switchover is rolled back'],
     [815_000_663, {}, 'a local monitor has not heard that its server was promoted'],
-    [815_002_982, { hasLeases: false }, 'the best replica was cut off until a moment ago'],
+    [815_002_982, UNLEASED, 'the best replica was cut off until a moment ago'],
     [815_004_844, { hasLocalActions: true }, 'links get fast again after lost elections'],
     [817_001_826, {}, 'a host is paused while its master is demoted'],
-    [817_012_562, { hasLeases: false }, 'a master that looks empty has no successor for some time'],
+    [817_012_562, UNLEASED, 'a master that looks empty has no successor for some time'],
     [
       817_016_574,
       { hasLocalActions: true },
@@ -60,60 +60,48 @@ describe('a simulated world', () => {
     ],
     [817_009_399, {}, 'a restarted voter may have promised a long lease'],
     [817_009_546, {}, 'a local monitor starts beside a replaced master that hangs'],
-    [817_016_861, { hasMemberChanges: true }, 'an old master wakes up while the disk of a voter is full'],
-    [817_018_542, { hasLeases: false }, 'the last report of a new master is from a lineage that it has left'],
+    [817_016_861, MEMBERS, 'an old master wakes up while the disk of a voter is full'],
+    [817_018_542, UNLEASED, 'the last report of a new master is from a lineage that it has left'],
     [
       901_004_321,
-      { hasMemberChanges: true },
+      MEMBERS,
       'the replica with the most data has lost its link long ago, and the other one was restarted',
     ],
     [901_010_680, {}, 'a replica follows before the old master that has the same writes'],
     [901_013_790, {}, 'one monitor has longer timeouts than the others, and all disks are very slow'],
     [902_011_177, { hasArbiters: true }, 'the monitor beside the only replica was overloaded, and has exited'],
     [903_001_406, {}, 'the local monitor has lost its file, and its master does not remember its lineage'],
-    [903_001_985, { hasMemberChanges: true }, 'a single voter adds two hosts right after each other'],
+    [903_001_985, MEMBERS, 'a single voter adds two hosts right after each other'],
     [903_018_176, {}, 'a request waits on a monitor that is writing its vote to a very slow disk'],
-    [
-      903_013_235,
-      { hasMemberChanges: true },
-      'the only voter adds a host, and then gets an old group state from a removed one',
-    ],
-    [906_000_185, { hasMemberChanges: true }, 'only the new host remembers that it is being added'],
-    [908_000_515, { hasMemberChanges: true }, 'neither the only voter nor a removed host remembers the new one'],
-    [26_212_468, { isMixed: true }, 'the link of the only local monitor that is not drained has just become slow'],
-    [
-      26_213_338,
-      { isMixed: true },
-      'the quorum is 1, and a monitor was cut off from the master twice before it crashes',
-    ],
-    [27_001_109, { isMixed: true }, 'the master refuses writes, and the only replica could not be unfenced earlier'],
-    [27_102_926, { isMixed: true }, 'the only voter loses its disk, with a group state that nobody else has stored'],
-    [28_000_987, { isMixed: true }, 'an operator asks a monitor that reaches the local monitor only a moment later'],
-    [28_000_660, { isMixed: true }, 'the reply of the local monitor that has promoted its server is lost'],
-    [28_114_651, { isMixed: true }, 'an old master restarts after its successor has lost power and its data'],
-    [28_113_007, { isMixed: true }, 'an old request still waits on a monitor during a switchover'],
-    [28_107_139, { isMixed: true }, 'a switchover starts just after the monitor of a replica has exited'],
-    [28_112_920, { isMixed: true }, 'a synchronous group loses the monitor of a replica, and then its master'],
-    [28_203_670, { isMixed: true }, 'the monitor of a witness has a full disk, and then the master is cut off'],
-    [28_216_646, { isMixed: true }, 'one of two servers wakes up as a master, without its monitor or a watchdog'],
-    [28_306_597, { isMixed: true }, 'a successor loses its monitor and hangs before it is unfenced'],
-    [28_104_838, { isMixed: true }, 'the third loss of a master ends the wait for `confirm_delay`'],
-    [28_117_800, { isMixed: true }, 'the best replica was too slow to be unfenced earlier'],
-    [504_136_515, { isMixed: true }, 'the hold of a switchover expires while its leader has a backlog'],
-    [504_136_650, { isMixed: true }, 'a master hangs soon after its predecessor did'],
-    [614_000_144, { isMixed: true }, 'a paused host reconnects, and acknowledges old heartbeats'],
-    [908_000_582, { hasLeases: false }, 'only one monitor remembers the lineage that the master has left'],
-    [
-      908_002_142,
-      { hasLeases: false },
-      'the monitor of a replica has an old high-water mark, and the others accept the master',
-    ],
+    [903_013_235, MEMBERS, 'the only voter adds a host, and then gets an old group state from a removed one'],
+    [906_000_185, MEMBERS, 'only the new host remembers that it is being added'],
+    [908_000_515, MEMBERS, 'neither the only voter nor a removed host remembers the new one'],
+    [26_212_468, MIXED, 'the link of the only local monitor that is not drained has just become slow'],
+    [26_213_338, MIXED, 'the quorum is 1, and a monitor was cut off from the master twice before it crashes'],
+    [27_001_109, MIXED, 'the master refuses writes, and the only replica could not be unfenced earlier'],
+    [27_102_926, MIXED, 'the only voter loses its disk, with a group state that nobody else has stored'],
+    [28_000_987, MIXED, 'an operator asks a monitor that reaches the local monitor only a moment later'],
+    [28_000_660, MIXED, 'the reply of the local monitor that has promoted its server is lost'],
+    [28_114_651, MIXED, 'an old master restarts after its successor has lost power and its data'],
+    [28_113_007, MIXED, 'an old request still waits on a monitor during a switchover'],
+    [28_107_139, MIXED, 'a switchover starts just after the monitor of a replica has exited'],
+    [28_112_920, MIXED, 'a synchronous group loses the monitor of a replica, and then its master'],
+    [28_203_670, MIXED, 'the monitor of a witness has a full disk, and then the master is cut off'],
+    [28_216_646, MIXED, 'one of two servers wakes up as a master, without its monitor or a watchdog'],
+    [28_306_597, MIXED, 'a successor loses its monitor and hangs before it is unfenced'],
+    [28_104_838, MIXED, 'the third loss of a master ends the wait for `confirm_delay`'],
+    [28_117_800, MIXED, 'the best replica was too slow to be unfenced earlier'],
+    [504_136_515, MIXED, 'the hold of a switchover expires while its leader has a backlog'],
+    [504_136_650, MIXED, 'a master hangs soon after its predecessor did'],
+    [614_000_144, MIXED, 'a paused host reconnects, and acknowledges old heartbeats'],
+    [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
+    [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
     it(`violates no rule when ${what} @long`, () => expectNoViolation(seed, worlds));
   }
 
   it('violates no rule when a rollback ends while a membership change is unfinished', () => {
-    expectNoViolation(504_136_359, { isMixed: true });
+    expectNoViolation(504_136_359, MIXED);
   });
 
   it('is deterministic', () => {

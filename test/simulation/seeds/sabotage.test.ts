@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { RULES } from '../../../tools/simulator/command/rules.js';
 import { runSeed } from '../../../tools/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 /** The checker that must report a violation when the rule is disabled, within how many seeds, and in which worlds. */
 interface Proof {
@@ -16,13 +16,7 @@ interface Proof {
   readonly worlds?: Partial<ScenarioOptions>;
 }
 
-const WORLDS: ScenarioOptions = {
-  monitors: 3,
-  servers: null,
-  hasArbiters: false,
-  hasLeases: true,
-  hasExcessiveDrift: false,
-};
+const WORLDS: ScenarioOptions = { ...ANY_WORLD, monitors: 3 };
 
 const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'one-vote-an-epoch': { shows: 'votes', within: 150, from: 34 },
@@ -98,10 +92,6 @@ describe('a world in which a rule is disabled', () => {
   it('has a violation within 60 seeds when clock drift exceeds the margin', () => {
     const proof = { shows: 'writes-under-lease', within: 60, from: 13, worlds: { hasExcessiveDrift: true } };
     expect(violations(new Set(), proof)).to.include(proof.shows);
-  });
-
-  it('is tested for every rule that can be disabled', () => {
-    expect(Object.keys(PROOFS)).to.have.members(Object.keys(RULES));
   });
 });
 

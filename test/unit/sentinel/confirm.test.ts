@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { E, Lab, M, S, at, reportOf, voteOf } from '../../kit/worlds/lab.js';
+import { startFenced } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 1500 };
 
@@ -37,10 +38,7 @@ describe('a master that lost its lease because of an election that nobody won', 
       monitors: 4,
       servers: 3,
       settings: { lease, quorum: 2 },
-      prepare: (made) => {
-        for (const server of made.servers.values())
-          Object.assign(server, { startsFenced: true, replicaRule: { minReplicas: 1, withinMs: 1000 } });
-      },
+      prepare: (made) => startFenced(made, 1000),
     });
     world.runUntil('a healthy group', () => isHealthy(world));
     world.run(1000);

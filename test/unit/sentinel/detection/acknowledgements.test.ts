@@ -6,6 +6,7 @@ import { startClients } from '../../../../tools/simulator/world/clients.js';
 import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, S, groupStateOf, recordOf } from '../../../kit/worlds/lab.js';
+import { switchOverTo6 } from '../../../kit/worlds/world-steps.js';
 
 const FAR_BEHIND = 1_000_000;
 
@@ -34,7 +35,7 @@ describe('a change of acknowledgements', () => {
       const { world, seen } = syncWorld(0);
       configure(world, 1);
       world.runUntil(phase, () => world.state(5).leadership.state === phase);
-      world.request(5, 'move', { kind: 'order', order: [S(6), S(5), S(7)] });
+      switchOverTo6(world);
       world.run(4000);
       expect(agreedMaster(world), world.answers.get('move')?.text).to.equal(S(6));
       expect([...seen].at(-1)).to.equal('1/1');

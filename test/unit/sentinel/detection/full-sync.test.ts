@@ -6,6 +6,7 @@ import { watchLastCopies } from '../../../../tools/simulator/checkers/last-copy.
 import { isHealthy, summaryOf, writableServers } from '../../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
 import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
+import { startFenced } from '../../../kit/worlds/world-steps.js';
 
 const settings = {
   lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 },
@@ -28,7 +29,7 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     effects = [];
     const onEffect = (_host: unknown, effect: Effect): void => void effects.push(effect);
     const world = new World({ ...options, settings, watch: [watchLastCopies, () => ({ onEffect })] });
-    for (const server of world.servers.values()) server.startsFenced = true;
+    startFenced(world);
     world.runUntil('first group state', () => isHealthy(world));
     prepare(world);
     world.write(world.server(5), WRITTEN);

@@ -3,6 +3,7 @@ import { writeStop } from '../../../../sentinel/fencing/write-stop.js';
 import { isHealthy } from '../../../../tools/simulator/model/group-health.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
+import { startFenced } from '../../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 0 };
 
@@ -25,7 +26,7 @@ describe('fencing tokens', () => {
     tokens = [];
     world = new World({
       settings: { lease, hasTokens: true },
-      prepare: (made) => made.servers.forEach((server) => Object.assign(server, { startsFenced: true })),
+      prepare: startFenced,
       onEffect: (by, effect) => {
         if (effect.kind === 'unfence' && effect.token !== undefined) tokens.push({ by, token: effect.token });
         return true;
