@@ -9,13 +9,12 @@ import {
   sampleServer,
   sampleView,
 } from '../../kit/monitor/sample-snapshot.js';
-
-const documentOf = (snapshot: GroupSnapshot) => groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+import { sampleGroup } from '../../kit/monitor/sample-group.js';
 
 describe('the group document', () => {
   it('shows the table by address, with ages in seconds', () => {
     const order = ['10.0.0.10:6379', '10.0.0.9:6379'].map(serverId);
-    const document = documentOf(sampleSnapshot({ order }));
+    const document = sampleGroup({ order });
     expect(document).to.include({
       group: 'telemetry',
       state: 'ok',
@@ -34,18 +33,18 @@ describe('the group document', () => {
     const { notes } = groupDocument({ snapshot, engine: 'redis', namespace: 'shop', nowUnixMs: NOW_UNIX_MS });
     expect(notes[0]?.text).to.include('kubectl describe pod cache-1 --namespace shop');
     expect(notes[1]?.text).to.include('wrong secret');
-    expect(documentOf(snapshot).notes[0]?.text).to.include('start quorated');
+    expect(sampleGroup(snapshot).notes[0]?.text).to.include('start quorated');
   });
 
   it('lists the replicas only on the master, in the configured order', () => {
     const order = ['10.0.0.7:6379', '10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
-    const document = documentOf(sampleSnapshot({ order, master: serverId('10.0.0.6:6379') }));
+    const document = sampleGroup({ order, master: serverId('10.0.0.6:6379') });
     expect(document.servers.map(({ replicas }) => replicas)).to.deep.equal([[], ['10.0.0.7', '10.0.0.5'], []]);
     expect(document.servers.map(({ master }) => master)).to.deep.equal(['10.0.0.6', '10.0.0.6', '10.0.0.6']);
   });
 
   it('shows the details of a server', () => {
-    const [server] = documentOf(sampleSnapshot()).servers.slice(1);
+    const [server] = sampleGroup().servers.slice(1);
     expect(server).to.deep.include({
       server: '10.0.0.6',
       host: '10.0.0.6',
@@ -75,7 +74,7 @@ describe('the group document', () => {
   it('shows a fault instead of other evidence', () => {
     const view = sampleView({ fault: 'wrong-password', faultDetail: 'WRONGPASS', evidence: 'silent' });
     const servers = [sampleServer({ views: [{ monitor: monitorId('10.0.0.5:26379'), view }] })];
-    expect(documentOf(sampleSnapshot({ servers })).servers[0]?.evidence[0]).to.include({
+    expect(sampleGroup({ servers }).servers[0]?.evidence[0]).to.include({
       status: 'wrong-password',
       detail: 'WRONGPASS',
     });
@@ -83,7 +82,7 @@ describe('the group document', () => {
 
   it('has null for everything that is unknown until there is a group state', () => {
     const unsettled = sampleSnapshot({ master: null, phase: 'unsettled', sinceUnixMs: null });
-    const document = documentOf({
+    const document = sampleGroup({
       ...unsettled,
       servers: [sampleServer({ role: null, position: null, instance: null, answeredAgoMs: null })],
     });
@@ -106,13 +105,11 @@ describe('the group document', () => {
     const cause = { kind: 'diskFailed', reason: 'the disk is full' } as const;
     const monitors = [sampleMonitor({ muted: cause })];
     const stop = { cause: 'few-replicas', linked: 1, needed: 2 } as const;
-    const { notes, servers, ...rest } = documentOf(
-      sampleSnapshot({
-        monitors,
-        servers: [sampleServer({ status: { kind: 'writesRefused', stop } })],
-        notes: [{ kind: 'monitorMuted', monitor: monitorId('10.0.0.5:26379'), cause }],
-      }),
-    );
+    const { notes, servers, ...rest } = sampleGroup({
+      monitors,
+      servers: [sampleServer({ status: { kind: 'writesRefused', stop } })],
+      notes: [{ kind: 'monitorMuted', monitor: monitorId('10.0.0.5:26379'), cause }],
+    });
     const muted = { kind: 'disk-failed', reason: 'the disk is full' };
     expect(servers[0]?.status).to.deep.equal({
       kind: 'writes-refused',
@@ -131,13 +128,13 @@ describe('the group document', () => {
   });
 
   it('shows an age of 0 s for a change in the future', () => {
-    expect(documentOf(sampleSnapshot({ sinceUnixMs: NOW_UNIX_MS + 700 })).last_changed_seconds).to.equal(0);
+    expect(sampleGroup({ sinceUnixMs: NOW_UNIX_MS + 700 }).last_changed_seconds).to.equal(0);
   });
 
   for (const unixMs of [8.64e15 + 1, -8.64e15 - 1, Number.MAX_VALUE]) {
     it(`shows a time of ${unixMs} ms, which is out of range, as the maximum date`, () => {
       const former = [{ monitor: monitorId('10.0.0.8:26379'), server: null, atUnixMs: unixMs }];
-      const document = documentOf(sampleSnapshot({ sinceUnixMs: unixMs, former }));
+      const document = sampleGroup({ sinceUnixMs: unixMs, former });
       expect(document.last_changed_at).to.equal('+275760-09-13T00:00:00.000Z');
       expect(document.former[0]?.removed_at).to.equal('+275760-09-13T00:00:00.000Z');
     });
@@ -158,9 +155,9 @@ describe('the group document', () => {
         .toReversed()
         .map((monitor) => sampleMonitor({ monitor: monitor.monitor, isSelf: monitor.monitor === self })),
     };
-    expect(renderServerTable(documentOf(there))).to.equal(renderServerTable(documentOf(here)));
+    expect(renderServerTable(sampleGroup(there))).to.equal(renderServerTable(sampleGroup(here)));
     const agreed = (snapshot: GroupSnapshot) => ({
-      ...documentOf(snapshot),
+      ...sampleGroup(snapshot),
       servers: [],
       monitors: [],
       responder: null,
@@ -170,7 +167,7 @@ describe('the group document', () => {
 
   it('has a summary for the list of groups', () => {
     const monitors = [sampleMonitor(), sampleMonitor({ monitor: monitorId('10.0.0.6:26379'), isLive: false })];
-    expect(groupSummary(documentOf(sampleSnapshot({ monitors })))).to.deep.equal({
+    expect(groupSummary(sampleGroup({ monitors }))).to.deep.equal({
       group: 'telemetry',
       engine: 'redis',
       state: 'degraded',

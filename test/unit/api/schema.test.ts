@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { factDocumentSchema } from '../../../src/api/fact.js';
-import { groupDocument, groupDocumentSchema } from '../../../src/api/group.js';
-import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { groupDocumentSchema } from '../../../src/api/group.js';
+import { sampleGroup } from '../../kit/monitor/sample-group.js';
 
 describe('a document schema', () => {
-  const group = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+  const group = sampleGroup();
 
   it('ignores unknown fields', () => {
     expect(groupDocumentSchema.parse({ ...group, added_later: 1 })).to.deep.equal(group);

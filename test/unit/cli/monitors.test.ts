@@ -1,38 +1,11 @@
 import { writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { parseMonitorAddress } from '../../../src/cli/client/monitor-address.js';
 import { ts } from './ts-bed.js';
 import { useHttpBed } from '../ports/http/use-http-bed.js';
 import { useTempDirectory } from '../platform/temp-directory.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
-
-interface Stub {
-  readonly port: number;
-  readonly connections: number;
-  close(): Promise<void>;
-}
-
-/** A program other than a monitor, listening on a free port. */
-async function startStub(onConnection: (socket: Socket) => void): Promise<Stub> {
-  const sockets: Socket[] = [];
-  const server: Server = createServer((socket) => {
-    sockets.push(socket);
-    socket.on('error', () => socket.destroy());
-    onConnection(socket);
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return {
-    port: (server.address() as AddressInfo).port,
-    get connections() {
-      return sockets.length;
-    },
-    close: () => {
-      for (const socket of sockets) socket.destroy();
-      return new Promise((resolve) => server.close(() => resolve()));
-    },
-  };
-}
+import { listenAs } from '../../kit/servers/tcp-stub.js';
 
 describe('the monitors that ts queries', () => {
   const bed = useHttpBed();
@@ -41,25 +14,22 @@ describe('the monitors that ts queries', () => {
   const show = ['show', 'server'];
 
   it('are listed with the reason for each when none responds, and ts prints a hint', async () => {
-    const html = await startStub((socket) =>
+    const html = await listenAs((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<h1>')),
     );
-    const closing = await startStub((socket) => socket.once('data', () => socket.destroy()));
-    const json = await startStub((socket) =>
+    const closing = await listenAs((socket) => socket.once('data', () => socket.destroy()));
+    const json = await listenAs((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}')),
     );
-    const ports = [1, html.port, closing.port, json.port];
-    const { exitCode, stdout, stderr } = await ts([
-      ...show,
-      ...ports.flatMap((port) => ['--monitor', `127.0.0.1:${port}`]),
-    ]);
+    const monitors = ['127.0.0.1:1', html.id, closing.id, json.id];
+    const { exitCode, stdout, stderr } = await ts([...show, ...monitors.flatMap((monitor) => ['--monitor', monitor])]);
     expect([exitCode, stdout]).to.deep.equal([3, '']);
     expect(stderr).to.equal(
       'ts: no monitor responded:\n' +
         '  127.0.0.1:1  connection refused\n' +
-        `  127.0.0.1:${html.port}  not a Quorate monitor: status 200 without JSON\n` +
-        `  127.0.0.1:${closing.port}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
-        `  127.0.0.1:${json.port}  expected type array at response.groups [E_UNREACHABLE]\n` +
+        `  ${html.id}  not a Quorate monitor: status 200 without JSON\n` +
+        `  ${closing.id}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
+        `  ${json.id}  expected type array at response.groups [E_UNREACHABLE]\n` +
         'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
     );
     await Promise.all([html.close(), closing.close(), json.close()]);
@@ -67,24 +37,28 @@ describe('the monitors that ts queries', () => {
 
   it('have 2 s to respond; then the next one is tried', async () => {
     const timers = createManualTimers();
-    const silent = await startStub((socket) => socket.once('data', () => timers.advance(2000)));
-    const { exitCode } = await ts([...show, '--monitor', `127.0.0.1:${silent.port}`, '--monitor', bed.address], {
+    let connections = 0;
+    const silent = await listenAs((socket) => {
+      connections += 1;
+      socket.once('data', () => timers.advance(2000));
+    });
+    const { exitCode } = await ts([...show, '--monitor', silent.id, '--monitor', bed.address], {
       timers,
     });
-    expect([exitCode, silent.connections, timers.waiting().length]).to.deep.equal([0, 1, 0]);
+    expect([exitCode, connections, timers.waiting().length]).to.deep.equal([0, 1, 0]);
     await silent.close();
   });
 
   it('are not sent a change that another monitor may already have applied', async () => {
     const timers = createManualTimers();
     const limits: number[] = [];
-    const silent = await startStub((socket) => {
+    const silent = await listenAs((socket) => {
       socket.once('data', () => {
         limits.push(...timers.waiting());
         timers.advance(60_000);
       });
     });
-    const monitors = ['--monitor', `127.0.0.1:${silent.port}`, '--monitor', bed.address];
+    const monitors = ['--monitor', silent.id, '--monitor', bed.address];
     const { exitCode, stderr } = await ts(['failover', '--group', 'telemetry', ...monitors], { timers });
     expect(exitCode).to.equal(3);
     expect(stderr).to.equal(

@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
@@ -12,6 +11,7 @@ import type { Log } from '../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../cli/ts-bed.js';
+import { useTempDirectory } from '../platform/temp-directory.js';
 
 const HOSTS = ['127.0.83.1', '127.0.83.2', '127.0.83.3'] as const;
 const CLUSTER_SECRET = 'watchword, at least sixteen characters';
@@ -39,19 +39,15 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_
 
 describe('the ports of a monitor', () => {
   const before = process.cwd();
-  let directory: string;
+  const at = useTempDirectory();
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-ports-'));
-    writeFileSync(join(directory, 'secret'), CLUSTER_SECRET, { mode: 0o600 });
-    process.chdir(directory);
+    writeFileSync(at('secret'), CLUSTER_SECRET, { mode: 0o600 });
+    process.chdir(at());
   });
-  afterEach(() => {
-    process.chdir(before);
-    rmSync(directory, { recursive: true });
-  });
+  afterEach(() => process.chdir(before));
 
   it('let ts check the cluster, and create a support bundle without secrets', async () => {
-    const monitors = await Promise.all([startMonitor(directory, HOSTS[0]), startMonitor(directory, HOSTS[1])]);
+    const monitors = await Promise.all([startMonitor(at(), HOSTS[0]), startMonitor(at(), HOSTS[1])]);
     const [{ daemon, file }] = monitors;
     try {
       await waitFor('the link', () => daemon.links.isLinked(monitorId(`${HOSTS[1]}:26379`)));

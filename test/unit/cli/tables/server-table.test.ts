@@ -1,18 +1,16 @@
 import { expect } from 'chai';
 import { serverId, type GroupSnapshot, type Note } from '../../../../sentinel/index.js';
 import { renderServerTable, renderServerTables } from '../../../../src/cli/tables/server-table.js';
-import { groupDocument } from '../../../../src/api/group.js';
-import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { NOW_UNIX_MS, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../kit/monitor/sample-group.js';
 
 const ids = (...hosts: string[]) => hosts.map((host) => serverId(`${host}:6379`));
-const documentOf = (changes: Partial<GroupSnapshot>) =>
-  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 const warning = (reason: string): Note => ({ kind: 'virtualAddressWarning', host: '10.0.0.5', reason });
-const tableOf = (changes: Partial<GroupSnapshot>) => renderServerTable(documentOf(changes));
+const tableOf = (changes: Partial<GroupSnapshot>) => renderServerTable(sampleGroup(changes));
 
 /** The table with one server, which has this status. */
 function tableWith(text: string): string {
-  const { servers, ...rest } = documentOf({});
+  const { servers, ...rest } = sampleGroup({});
   return renderServerTable({
     ...rest,
     servers: servers.slice(0, 1).map((server) => ({ ...server, status: { kind: 'ok', text } })),
@@ -143,7 +141,7 @@ describe('the server table', () => {
   });
 
   it('shows the name of each group when there are several', () => {
-    const groups = [documentOf({ order: ids('10.0.0.5') }), documentOf({ group: 'billing', order: ids('10.0.0.6') })];
+    const groups = [sampleGroup({ order: ids('10.0.0.5') }), sampleGroup({ group: 'billing', order: ids('10.0.0.6') })];
     expect(`\n${renderServerTables(groups)}`).to.equal(`
 Group: telemetry
 Server    Role    Master    Replicas    Status    Last Changed

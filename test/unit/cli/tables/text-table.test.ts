@@ -2,15 +2,15 @@ import { expect } from 'chai';
 import { widthOf } from '../../../../src/cli/terminal/io.js';
 import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderTextTable } from '../../../../src/cli/tables/text-table.js';
-import { groupDocument } from '../../../../src/api/group.js';
-import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../kit/monitor/sample-group.js';
 
 function tableWith(kind: 'ok' | 'degraded', width = Number.POSITIVE_INFINITY): string {
   const { servers } = sampleSnapshot();
-  const snapshot = sampleSnapshot({
+  const group = sampleGroup({
     servers: servers.map((server) => (server.role === 'master' ? { ...server, status: { kind } } : server)),
   });
-  return `\n${renderServerTable(groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS }), { width })}`;
+  return `\n${renderServerTable(group, { width })}`;
 }
 
 describe('a table that is wider than the terminal', () => {

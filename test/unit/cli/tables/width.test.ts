@@ -1,13 +1,14 @@
 import { expect } from 'chai';
 import stringWidth from 'fast-string-width';
 import { monitorId, serverId } from '../../../../sentinel/index.js';
-import { groupDocument, groupSummary } from '../../../../src/api/group.js';
+import { groupSummary } from '../../../../src/api/group.js';
 import { renderGroupTable, renderLeaseTables, renderMonitorTables } from '../../../../src/cli/tables/group-tables.js';
 import { renderHistory } from '../../../../src/cli/tables/history-table.js';
 import { renderServerDetail, renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderVirtualAddressTable } from '../../../../src/cli/tables/virtual-address-table.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { NOW_UNIX_MS, sampleMonitor, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { sampleMonitor, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../kit/monitor/sample-group.js';
 
 const HOSTS = ['192.168.100.101', '192.168.100.102', '[2001:db8:1234:5678:9abc:def0:1234:5678]'];
 
@@ -16,7 +17,7 @@ function crowdedGroup() {
   const order = HOSTS.map((host) => serverId(`${host}:16379`));
   const monitors = HOSTS.map((host) => monitorId(`${host}:26379`));
   const [localMonitor = null] = monitors;
-  const snapshot = sampleSnapshot({
+  return sampleGroup({
     order,
     servers: EVERY_STATUS.map((status, place) =>
       sampleServer({ server: order[place % order.length]!, role: place === 0 ? 'master' : 'replica', status }),
@@ -35,7 +36,6 @@ function crowdedGroup() {
       promises: monitors.map((monitor) => ({ monitor, localMonitor: localMonitor!, leftMs: 4200 })),
     },
   });
-  return groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 }
 
 const ADDRESS = {

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
-import { epoch, monitorId, serverId, type Message, type MonitorId } from '../../../../sentinel/index.js';
+import { monitorId, serverId, type Message, type MonitorId } from '../../../../sentinel/index.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
 import { introduce, linkUp, runIdOf, useMonitors, type BedOptions } from './link-bed.js';
+import { voteOf, E } from '../../../kit/worlds/lab.js';
 
 const DIALLER = '127.0.66.1';
 const ACCEPTOR = '127.0.66.2';
@@ -98,16 +99,8 @@ describe('peers/links', () => {
 
   it('split a large message batch into several frames', async () => {
     const { dialler, acceptor } = await linked();
-    const vote: Message = {
-      kind: 'vote',
-      epoch: epoch(1),
-      isGranted: false,
-      refusal: { kind: 'muted', cause: { kind: 'diskFailed', reason: 'x'.repeat(4096) } },
-      freeInMs: 0,
-      promised: epoch(1),
-      groupState: null,
-      highWaterMark: null,
-    };
+    const refusal = { kind: 'muted', cause: { kind: 'diskFailed', reason: 'x'.repeat(4096) } } as const;
+    const vote = voteOf(E(1), { isGranted: false, refusal });
     for (let number = 0; number < 600; number += 1) dialler.links.send(acceptor.id, 'g', vote);
     await waitFor('all arrived', () => acceptor.received.length === 600);
     expect(dialler.events).to.have.length(1);

@@ -4,36 +4,12 @@ import { decodeBatch, encodeBatch, encodeMessage } from '../../../../src/net/pee
 import { MESSAGE_SCHEMAS } from '../../../../src/net/peers/message-schema.js';
 import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { aMessage, PROBE_REQUEST } from './arbitrary-message.js';
+import { heartbeatOf } from '../../../kit/worlds/lab.js';
 
 const decode = (value: unknown) => decodeBatch(Buffer.from(JSON.stringify(value)));
 
 const VIEW = sampleView({ position: { lineage: 'h', offset: 1, ancestors: [] } });
-const NO_LEASE = {
-  lease: null,
-  longestLeaseMs: 0,
-  promise: null,
-  abstainsMs: 0,
-  highWaterMark: null,
-  heldMs: null,
-  obstacle: null,
-  virtualAddressNotes: [],
-};
-const HEARTBEAT = {
-  kind: 'heartbeat',
-  seq: 1,
-  everyMs: 250,
-  echoes: [],
-  diskMs: 0,
-  withdrawals: 0,
-  promised: 1,
-  durableEpoch: 1,
-  version: null,
-  master: null,
-  leads: null,
-  views: [VIEW],
-  ...NO_LEASE,
-  muted: null,
-};
+const HEARTBEAT = heartbeatOf({ views: [VIEW] });
 
 describe('peers/message-codec', () => {
   it('decodes every message that it has encoded', () => {

@@ -4,19 +4,19 @@ import type { HostLoss, Preview, ServerOutlook } from '../../../../sentinel/inde
 import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
 import { errorAnswer } from '../../../../src/api/error.js';
 import { factDocument } from '../../../../src/api/fact.js';
-import { groupDocument, groupSummary } from '../../../../src/api/group.js';
+import { groupSummary } from '../../../../src/api/group.js';
 import { PROBES } from '../../../../src/ports/http/probes.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { regeneratePage } from './reference-page.js';
+import { sampleGroup } from '../../../kit/monitor/sample-group.js';
 
 const PAGE = new URL('../../../../docs/reference/http.md', import.meta.url);
 
 if (process.env['UPDATE_DOCS'] === '1') writeFileSync(PAGE, regeneratePage(readFileSync(PAGE, 'utf8')));
 const page = readFileSync(PAGE, 'utf8');
-const document = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const document = sampleGroup();
 
 type Kind = ServerOutlook['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
 

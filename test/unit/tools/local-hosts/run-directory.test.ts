@@ -1,21 +1,16 @@
 import { expect } from 'chai';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimRunDirectory } from '../../../../tools/local-hosts/run-directory.js';
 import { AppError } from '../../../../src/platform/errors.js';
+import { useTempDirectory } from '../../platform/temp-directory.js';
 
 describe('run directory', () => {
   const owner = { name: 'demo', pid: process.pid };
-  let parent = '';
+  const at = useTempDirectory('run directory ');
   let dir = '';
 
-  beforeEach(() => {
-    parent = mkdtempSync(join(tmpdir(), 'run directory '));
-    dir = join(parent, 'the run');
-  });
-
-  afterEach(() => rmSync(parent, { recursive: true, force: true }));
+  beforeEach(() => void (dir = at('the run')));
 
   const refusal = () => {
     try {

@@ -1,17 +1,16 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../src/api/group.js';
 import { availableActions } from '../../../../../src/ports/page/browser/actions.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../../kit/monitor/sample-group.js';
 
-const groupOf = (changes: Partial<GroupSnapshot>) =>
-  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 const actionOf = (title: RegExp, changes: Partial<GroupSnapshot> = {}) => {
-  const action = availableActions(groupOf(changes)).find((each) => title.test(each.title));
+  const action = availableActions(sampleGroup(changes)).find((each) => title.test(each.title));
   if (action === undefined) throw new Error(`there is no action ${title}`);
   return action;
 };
-const titles = (changes: Partial<GroupSnapshot> = {}) => availableActions(groupOf(changes)).map(({ title }) => title);
+const titles = (changes: Partial<GroupSnapshot> = {}) =>
+  availableActions(sampleGroup(changes)).map(({ title }) => title);
 
 describe('the actions on the page', () => {
   const ALWAYS = ['Fail over to the best replica', 'Pause failover for 30 minutes'];

@@ -1,14 +1,8 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type Evidence } from '../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../src/api/group.js';
 import { partitionTexts, connectivityOf } from '../../../../../src/ports/page/browser/connectivity.js';
-import {
-  NOW_UNIX_MS,
-  sampleMonitor,
-  sampleSnapshot,
-  sampleServer,
-  sampleView,
-} from '../../../../kit/monitor/sample-snapshot.js';
+import { sampleMonitor, sampleServer, sampleView } from '../../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../../kit/monitor/sample-group.js';
 
 const HOSTS = [5, 6, 7];
 const hostOf = (n: number): string => `10.0.0.${n}`;
@@ -26,8 +20,7 @@ function connectivity(sees: Readonly<Record<number, readonly (Evidence | null)[]
   const monitors = HOSTS.map((n) =>
     sampleMonitor({ monitor: monitorId(`${hostOf(n)}:26379`), isSelf: n === 5, isLive: n in sees }),
   );
-  const snapshot = sampleSnapshot({ servers, monitors });
-  return connectivityOf(groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS }));
+  return connectivityOf(sampleGroup({ servers, monitors }));
 }
 
 /** One row of the matrix per host. */

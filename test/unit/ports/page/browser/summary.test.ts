@@ -1,12 +1,11 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../src/api/group.js';
 import { groupOverview } from '../../../../../src/api/overview.js';
 import { summaryOf, masterText } from '../../../../../src/ports/page/browser/summary.js';
-import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../../kit/monitor/sample-snapshot.js';
+import { sampleServer } from '../../../../kit/monitor/sample-snapshot.js';
+import { sampleGroup } from '../../../../kit/monitor/sample-group.js';
 
-const groupOf = (changes: Partial<GroupSnapshot> = {}) =>
-  groupOverview(groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS }), []);
+const groupOf = (changes: Partial<GroupSnapshot> = {}) => groupOverview(sampleGroup(changes), []);
 
 describe('the summary of a group without a quorum', () => {
   const textOf = (changes: Partial<GroupSnapshot>) => summaryOf(groupOf({ hasQuorum: false, ...changes })).text;
