@@ -158,10 +158,8 @@ function write({ world, print }: Session, bytes: number): void {
 
 function ask(session: Session, n: number, list: string | null, acceptLossBytes = 0): void {
   const { world } = session;
-  session.requests += 1;
-  const id = `request ${session.requests} at ${n}`;
   const order = (list ?? '').split(' ').map((each) => world.server(Number(each || 5)).id);
-  world.request(n, id, list === null ? { kind: 'failover', acceptLossBytes } : { kind: 'order', order });
+  request(session, n, list === null ? { kind: 'failover', acceptLossBytes } : { kind: 'order', order });
 }
 
 function force({ world }: Session, m: number): PreviewedChange {
@@ -202,20 +200,16 @@ function watchWriters({ world, print }: Session, ms: number): void {
 }
 
 function pauseFailovers(session: Session, n: number, ms: number | null): void {
-  const { world } = session;
-  session.requests += 1;
-  const pause = ms === null ? null : { forMs: ms, untilUnixMs: world.now + ms, reason: 'new disks' };
-  world.request(n, `request ${session.requests} at ${n}`, { kind: 'pause', pause });
+  const pause = ms === null ? null : { forMs: ms, untilUnixMs: session.world.now + ms, reason: 'new disks' };
+  request(session, n, { kind: 'pause', pause });
 }
 
 /** Asks the monitor of host `n` to add host `m`, or to remove it. */
 function changeMembers(session: Session, kind: 'add' | 'remove', { m, n }: { m: number; n: number }): void {
   const { world } = session;
-  session.requests += 1;
   const server = [...world.servers.values()].find((each) => each.n === m)?.id ?? null;
   const host = { monitor: world.monitor(m), server };
-  const id = `request ${session.requests} at ${n}`;
-  world.request(n, id, kind === 'add' ? { kind, ...host, before: null } : { kind, ...host });
+  request(session, n, kind === 'add' ? { kind, ...host, before: null } : { kind, ...host });
 }
 
 /** The voters that each running monitor has on disk. */
