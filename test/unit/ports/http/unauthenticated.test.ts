@@ -172,6 +172,7 @@ describe('an unauthenticated client on the HTTP port', () => {
   });
 
   it('does not delay other clients with thousands of requests in one packet', async () => {
+    await bed.restart({ secret, isThrottled: true });
     let answered = 0;
     const count = (text: Buffer): void => void (answered += String(text).split('HTTP/1.1 ').length - 1);
     for (let n = 0; n < 20; n += 1)
@@ -193,6 +194,7 @@ describe('an unauthenticated client on the HTTP port', () => {
   });
 
   it('cannot lock out other clients with headers that never end', async () => {
+    await bed.restart({ secret, isThrottled: true });
     for (let n = 0; n < 700; n += 1) connect(`127.71.1.${1 + (n % 20)}`, 'GET /healthz HTTP/1.1\r\nHost:');
     expect((await ask(bed, '/healthz', { from: '127.71.2.1' })).status).to.equal(200);
     expect((await ask(bed, '/metrics', { from: '127.71.1.1' })).status).to.equal(200);

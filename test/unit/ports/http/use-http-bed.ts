@@ -1,6 +1,11 @@
+import { FairScheduler } from '../../../../src/net/client-limits/scheduler.js';
+import { systemTimers } from '../../../../src/platform/timers.js';
 import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 
-type Options = Parameters<typeof startHttpBed>[0];
+type Options = Parameters<typeof startHttpBed>[0] & {
+  /** Charges clients for their CPU time, as a monitor does. Each request of a busy test then takes ten times as long. */
+  readonly isThrottled?: boolean;
+};
 /** `address` is `host:port`. */
 type RunningBed = HttpBed & { readonly address: string };
 
@@ -15,7 +20,8 @@ export interface UsedHttpBed extends RunningBed {
 export function useHttpBed(options?: Options): UsedHttpBed {
   const started: HttpBed[] = [];
   const startOther = async (own?: Options): Promise<RunningBed> => {
-    const other = await startHttpBed(own);
+    const free = new FairScheduler({ timers: systemTimers, processorMs: () => 0, onThrottled: () => undefined });
+    const other = await startHttpBed(own?.isThrottled === true ? own : { scheduler: free, ...own });
     started.push(other);
     return { ...other, address: `${other.host}:${other.server.port}` };
   };
