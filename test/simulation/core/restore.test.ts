@@ -10,7 +10,7 @@ import { injectFault, repair } from '../../../tools/simulator/scenario/faults.js
 import { startClients } from '../../../tools/simulator/world/clients.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { Lab, S, viewsWith } from '../../kit/worlds/lab.js';
-import { CORE_CHECKERS, plans, runs, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { LEASE_CHECKERS, plans, runs } from '../../kit/worlds/random-faults.js';
 import { startFenced } from '../../kit/worlds/world-steps.js';
 
 const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
@@ -24,7 +24,7 @@ const watchRestore = (): Observer => ({
   },
 });
 
-function healthyWorld(seed = 1, more: typeof CORE_CHECKERS = []): World {
+function healthyWorld(seed = 1, more: typeof LEASE_CHECKERS = []): World {
   const watch = [...LEASE_CHECKERS, watchRestore, ...more];
   const world = new World({ seed, settings: { lease: LEASE }, hasWatchdog: true, watch });
   startFenced(world);
