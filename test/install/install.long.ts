@@ -13,8 +13,7 @@ const WATCH_MS = 2000;
 const TIMED_OUT_MS = 4000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
-describe('three stock Debian hosts, installed as the guides say', function () {
-  this.timeout(300_000);
+describe('three stock Debian hosts, installed as the guides say', () => {
   let site: InstallSite;
   let isInstalled = true;
 

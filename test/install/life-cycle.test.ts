@@ -31,8 +31,7 @@ const ENGINES = [
 ];
 
 for (const engine of ENGINES) {
-  describe(`three stock Debian hosts with ${engine.name}, from the quick start to the purge`, function () {
-    this.timeout(300_000);
+  describe(`three stock Debian hosts with ${engine.name}, from the quick start to the purge`, () => {
     let site: InstallSite;
     let count = 0;
 

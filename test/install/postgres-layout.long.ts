@@ -35,7 +35,6 @@ END
 systemctl enable --now postgresql-15`;
 
 describe("three hosts with Red Hat's layout of PostgreSQL", function () {
-  this.timeout(300_000);
   this.bail(true);
   let site: InstallSite;
 

@@ -34,8 +34,7 @@ const OWN_COMMAND = `#!/bin/sh
 exec setpriv --reuid=postgres --regid=postgres --init-groups \\
   /usr/lib/postgresql/15/bin/postgres -D ${DATA} --config-file=/etc/postgresql/15/main/postgresql.conf`;
 
-describe('three stock Debian hosts, installed as the guide for PostgreSQL says', function () {
-  this.timeout(300_000);
+describe('three stock Debian hosts, installed as the guide for PostgreSQL says', () => {
   let site: InstallSite;
   let isSupervised = true;
 

@@ -9,8 +9,7 @@ const DATA = '/srv/volume/data';
 const DIVERGED = 'find /srv/volume/diverged -type f -printf "%f\\n"';
 const EXPORTS = 'systemctl is-active volume-export';
 
-describe('the shared volume between stock hosts, set up as its guide says', function () {
-  this.timeout(300_000);
+describe('the shared volume between stock hosts, set up as its guide says', () => {
   let site: InstallSite;
   let master: DebianHost;
   let replica: DebianHost;

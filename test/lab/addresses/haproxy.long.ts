@@ -10,8 +10,7 @@ import { waitFor } from '../../kit/wait-for.js';
 
 const TIMEOUT_MS = 40_000;
 
-describe('a pair of HAProxy with a virtual address', function () {
-  this.timeout(120_000);
+describe('a pair of HAProxy with a virtual address', () => {
   let fleet: Fleet;
   let proxies: Proxies;
   let watch: AddressWatch;

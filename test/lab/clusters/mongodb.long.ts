@@ -10,8 +10,7 @@ import { Fleet } from '../../kit/fleet/fleet.js';
 import { askMongo } from '../../kit/fleet/mongo-set.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
 
-describe('a real MongoDB server that is to join a replica set', function () {
-  this.timeout(180_000);
+describe('a real MongoDB server that is to join a replica set', () => {
   let fleet: Fleet;
   let mongod: string;
   const key = (name: string) => join(fleet.dir, name);

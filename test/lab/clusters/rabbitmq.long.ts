@@ -10,8 +10,7 @@ const GROUP = 'broker';
 const SETTINGS = { check_interval: '2s', cluster_name: 'exchange' };
 const TIMEOUT_MS = 90_000;
 
-describe('a real cluster of RabbitMQ', function () {
-  this.timeout(300_000);
+describe('a real cluster of RabbitMQ', () => {
   let fleet: Fleet;
   let rabbit: RabbitCluster;
   let broker: GroupKeys;

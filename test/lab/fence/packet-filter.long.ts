@@ -6,8 +6,7 @@ import { waitFor } from '../../kit/wait-for.js';
 
 const WAIT_MS = 60_000;
 
-describe('the packet filters of a Redis cluster', function () {
-  this.timeout(120_000);
+describe('the packet filters of a Redis cluster', () => {
   let fleet: Fleet;
   const shell = (n: number, script: string) => fleet.exec(n, ['sh', '-ec', script]);
   /** From host 4, which is no member. */

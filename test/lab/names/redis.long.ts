@@ -37,8 +37,7 @@ function routeToNat(host: number): void {
   names.ip(host, `route replace ${PUBLIC} via 10.77.0.3`);
 }
 
-describe('Redis hosts that are known by name', function () {
-  this.timeout(120_000);
+describe('Redis hosts that are known by name', () => {
   let lab: Lab;
   let master: LabHost;
   const program = quoratedProgram({ replica_timeout: '2s' });

@@ -14,8 +14,7 @@ import { waitFor } from '../../kit/wait-for.js';
 /** From each data directory. */
 const ARCHIVE = '../../../archive';
 
-describe('a WAL archive whose command refuses to overwrite a file', function () {
-  this.timeout(120_000);
+describe('a WAL archive whose command refuses to overwrite a file', () => {
   const groupOf = useAgentGroups();
   let archive = '';
   const inArchive = (name: string): string => join(archive, name);

@@ -8,8 +8,7 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { warningsOn, openPostgresLab, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced } from '../../kit/lab/postgres/use-postgres-lab.js';
 
-describe('misconfigured PostgreSQL hosts', function () {
-  this.timeout(180_000);
+describe('misconfigured PostgreSQL hosts', () => {
   let lab: PostgresLab;
   const mounts: string[] = [];
 

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { useAgentGroups } from '../../kit/lab/postgres/agent-group.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('a PostgreSQL primary that is reachable before its agent has prepared it', function () {
-  this.timeout(120_000);
+describe('a PostgreSQL primary that is reachable before its agent has prepared it', () => {
   const groupOf = useAgentGroups();
 
   it('admits the monitors, which would unfence it, only after its restart', async () => {

@@ -187,8 +187,7 @@ describe('restores of PostgreSQL', () => {
 });
 
 describe('a differential backup from a PostgreSQL standby', () => {
-  it('restores the data and the settings on three new hosts', async function () {
-    this.timeout(240_000);
+  it('restores the data and the settings on three new hosts', async () => {
     const copy = mkdtempSync(join(tmpdir(), 'quorate-repository-'));
     let path = '';
     const prepare = async (hosts: readonly Files[]) => void ({ path } = await Repository.create(hosts));

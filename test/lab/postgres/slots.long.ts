@@ -143,8 +143,7 @@ describe('a logical failover slot on PostgreSQL 18, which needs micromamba', () 
     ]);
   const isSynchronized = (from: Files) => haveSlots(lab.others(from), 'synced and invalidation_reason is null');
 
-  it('gives pg_recvlogical every surviving row and no lost one, across a switchover and a partition', async function () {
-    this.timeout(300_000);
+  it('gives pg_recvlogical every surviving row and no lost one, across a switchover and a partition', async () => {
     await master.server.sql(
       "select pg_create_logical_replication_slot('feed', 'test_decoding', failover => true)",
       APP,

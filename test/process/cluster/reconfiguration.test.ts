@@ -16,8 +16,7 @@ const HOSTS = [1, 2, 3];
 const WAIT_MS = 30_000;
 const PASSWORD = 'of the monitors';
 
-describe('a running cluster', function () {
-  this.timeout(90_000);
+describe('a running cluster', () => {
   const site = new Site();
   const caches: RedisProcess[] = [];
   const cache = (n: number): string => `${site.address(n)}:6380`;

@@ -17,8 +17,7 @@ const OWN = {
   'repl-backlog-ttl': '7200',
 };
 
-describe('ts release, for Redis', function () {
-  this.timeout(120_000);
+describe('ts release, for Redis', () => {
   const site = new Site();
   const fileOf = (n: number): string => join(site.server(n).dir, 'redis.conf');
   const ownLines = Object.entries(OWN).map((pair) => pair.join(' '));

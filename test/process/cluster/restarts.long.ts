@@ -16,8 +16,7 @@ fs.openSync = (file, ...rest) => {
   return openSync(file, ...rest);
 };`;
 
-describe('the arbiter of an application group', function () {
-  this.timeout(90_000);
+describe('the arbiter of an application group', () => {
   let fleet: Fleet;
   before(async () => {
     fleet = new Fleet();

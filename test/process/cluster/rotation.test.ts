@@ -14,8 +14,7 @@ const HOSTS = [1, 2, 3];
 const OLD = { secret: 'the secret of last year', password: 'password-of-last-year' };
 const CHOSEN = 'a "zebra" password';
 
-describe('ts rotate', function () {
-  this.timeout(120_000);
+describe('ts rotate', () => {
   const site = new Site();
   const fileOf = (n: number, name: string) => join(site.dir, `${name}-${n}`);
   const contentOf = (n: number, name: string) => readFileSync(fileOf(n, name), 'utf8').trim();

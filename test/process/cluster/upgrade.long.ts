@@ -18,8 +18,7 @@ const WAIT_MS = 30_000;
 /** A restarted monitor must get its lease within a tenth of this, even on a busy machine. */
 const GROUP = { down_after: '5s', lease: '30s' };
 
-describe('a rolling upgrade', function () {
-  this.timeout(120_000);
+describe('a rolling upgrade', () => {
   let bed: Bed;
   let writer: Writer;
   const versions = { old: '', new: '' };

@@ -20,8 +20,7 @@ export function describeReplicaSet<Set extends MongoSet>(
   start: (fleet: Fleet, hook: Mocha.Context) => Promise<Set>,
   describeOwn: (state: () => { fleet: Fleet; set: Set; primary: number; secondary: number }) => void,
 ): void {
-  describe(`a replica set of MongoDB (${name})`, function () {
-    this.timeout(120_000);
+  describe(`a replica set of MongoDB (${name})`, () => {
     let fleet: Fleet;
     let set: Set;
     let primary: number;

@@ -23,8 +23,7 @@ describeReplicaSet(
   },
 );
 
-describe('a replica set of MongoDB with access control, TLS and an arbiter', function () {
-  this.timeout(120_000);
+describe('a replica set of MongoDB with access control, TLS and an arbiter', () => {
   const MAX_CONNECTIONS = 60;
   let fleet: Fleet;
   let set: MongoSet;

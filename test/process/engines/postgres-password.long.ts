@@ -8,8 +8,7 @@ import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
-describe('the password file of a PostgreSQL group', function () {
-  this.timeout(120_000);
+describe('the password file of a PostgreSQL group', () => {
   let fleet: Fleet;
   let pair: PostgresPair;
   const passwordFile = () => join(fleet.dir, 'password');

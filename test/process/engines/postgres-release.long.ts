@@ -9,8 +9,7 @@ import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
 const WAIT_MS = 60_000;
 
-describe('ts release, for PostgreSQL with synchronous replication', function () {
-  this.timeout(180_000);
+describe('ts release, for PostgreSQL with synchronous replication', () => {
   let fleet: Fleet;
   let pair: PostgresPair;
   let master: PostgresHost;

@@ -9,8 +9,7 @@ import { successorOf } from '../../kit/process/successor.js';
 
 const SESSIONS = "for i = 1, 50000 do redis.call('SET', 'session:' .. i, 'x', 'PX', 4000) end";
 
-describe('three hosts with real servers', function () {
-  this.timeout(120_000);
+describe('three hosts with real servers', () => {
   let bed: Bed;
 
   before(async () => {

@@ -37,8 +37,7 @@ describe('unauthenticated clients that flood every monitor', () => {
 });
 
 describe('a monitor under mutated bytes on both ports', () => {
-  it('keeps running with little memory and fast responses, while the master accepts writes', async function () {
-    this.timeout(180_000);
+  it('keeps running with little memory and fast responses, while the master accepts writes', async () => {
     const { faults, sent } = await tryFuzz({ seed: 20_260_301, inputs: 20_000, onProgress: () => undefined });
     expect(faults).to.deep.equal([]);
     expect(sent.HTTP).to.be.above(500);

@@ -5,8 +5,7 @@ import { ROOT } from '../../../tools/root.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
 
-describe('manual recovery when Quorate cannot decide', function () {
-  this.timeout(120_000);
+describe('manual recovery when Quorate cannot decide', () => {
   let site: Site;
 
   const write = (n: number, key: string) =>

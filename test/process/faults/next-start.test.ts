@@ -5,8 +5,7 @@ import { Bed } from '../../kit/process/bed.js';
 import { successorOf } from '../../kit/process/successor.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('a redis.conf that another program changes', function () {
-  this.timeout(60_000);
+describe('a redis.conf that another program changes', () => {
   let bed: Bed;
 
   const fileOf = (n: number): string => join(bed.server(n).dir, 'redis.conf');

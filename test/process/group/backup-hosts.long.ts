@@ -5,8 +5,7 @@ import { Bed } from '../../kit/process/bed.js';
 import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('a Redis backup that an arbiter has taken', function () {
-  this.timeout(120_000);
+describe('a Redis backup that an arbiter has taken', () => {
   let former: Bed;
   let fresh: Bed;
   before(() => void ([former, fresh] = [new Bed(), new Bed({ subnet: 6 })]));

@@ -5,8 +5,7 @@ import { Bed } from '../../kit/process/bed.js';
 import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('the backups of a Redis group', function () {
-  this.timeout(90_000);
+describe('the backups of a Redis group', () => {
   let bed: Bed;
   const uploads = () => join(bed.dir, 'uploads');
   before(async () => {
@@ -171,8 +170,7 @@ describe('the backups of a Redis group', function () {
   });
 });
 
-describe('a group without backup settings @long', function () {
-  this.timeout(90_000);
+describe('a group without backup settings @long', () => {
   let bed: Bed;
   before(async () => {
     bed = new Bed();

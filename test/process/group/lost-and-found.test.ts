@@ -15,8 +15,7 @@ const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000
 const SETTINGS = { group: { min_healthy_replicas: 0, lease: '3s', replica_timeout: '2s' } };
 const LONELY_KEYS = 50;
 
-describe('a returning master with writes that no other server has', function () {
-  this.timeout(90_000);
+describe('a returning master with writes that no other server has', () => {
   let site: Site;
 
   async function start(prepare: () => Promise<unknown> | void = () => undefined): Promise<void> {

@@ -4,8 +4,7 @@ import { startRabbitMq, type RabbitMq } from '../../kit/servers/rabbitmq.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
 
-describe('events in RabbitMQ', function () {
-  this.timeout(180_000);
+describe('events in RabbitMQ', () => {
   let site: Site;
   let broker: RabbitMq;
   const arrived: { readonly key: string; readonly message: EventMessage }[] = [];

@@ -26,5 +26,5 @@ describe('the demo with PostgreSQL', () => {
     expect(steps.map(({ name }) => name)).to.deep.equal(['start', 'kill', 'rejoin', 'switchover', 'end']);
     expect(steps[3]?.figures['lostWrites']).to.equal(0);
     expect(existsSync(dir)).to.equal(false);
-  }).timeout(250_000);
+  });
 });

@@ -36,7 +36,7 @@ describe('demo', () => {
     expect(output.steps[1]?.figures['withoutMasterMs']).to.be.above(0);
     expect(output.steps[3]?.figures['lostWrites']).to.equal(0);
     expect(existsSync(dir)).to.equal(false);
-  }).timeout(130_000);
+  });
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`leaves nothing behind after ${signal} @long`, async () => {

@@ -11,8 +11,7 @@ import { ts, tsWithOperator } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-describe('a cluster that is made with ts setup and ts join', function () {
-  this.timeout(90_000);
+describe('a cluster that is made with ts setup and ts join', () => {
   let site: Site;
   let token = '';
 

@@ -21,8 +21,7 @@ function refusalOf(planning: Promise<unknown>): Promise<string> {
   );
 }
 
-describe('the plan of a join', function () {
-  this.timeout(120_000);
+describe('the plan of a join', () => {
   let dir = '';
   const file = () => join(dir, 'quorate.yaml');
 

@@ -6,8 +6,7 @@ import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { tsWithOperator } from '../../kit/process/programs.js';
 
-describe('ts setup and ts join with servers that accept only TLS', function () {
-  this.timeout(180_000);
+describe('ts setup and ts join with servers that accept only TLS', () => {
   let site: Site;
   let certificates: Certificates;
   let token = '';

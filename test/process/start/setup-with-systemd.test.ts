@@ -15,8 +15,7 @@ mount -t tmpfs tmpfs /run
 mkdir -p /run/systemd/system
 PATH="$0/bin:$PATH" exec "$@"`;
 
-describe('the set-up of a host with systemd, whose monitor cannot start', function () {
-  this.timeout(120_000);
+describe('the set-up of a host with systemd, whose monitor cannot start', () => {
   let site: TakeoverSite;
   const at = (path: string): string => join(site.dir, path);
   const redisConf = (): string => join(site.server(1).dir, 'redis.conf');
@@ -26,7 +25,7 @@ describe('the set-up of a host with systemd, whose monitor cannot start', functi
     return new Promise((resolve) => void execFile('unshare', args, (_, stdout, stderr) => resolve(stdout + stderr)));
   }
 
-  before(async function () {
+  before(async () => {
     site = new TakeoverSite();
     await site.startServers();
     await site.startSentinels([`sentinel down-after-milliseconds ${GROUP} 600000`]);

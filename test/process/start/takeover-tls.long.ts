@@ -5,8 +5,7 @@ import { ts } from '../../kit/process/programs.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { TakeoverSite } from './takeover-site.js';
 
-describe('a takeover from Sentinels that use only TLS, with a certificate that names no host', function () {
-  this.timeout(120_000);
+describe('a takeover from Sentinels that use only TLS, with a certificate that names no host', () => {
   let site: TakeoverSite;
   let certificates: Certificates;
 

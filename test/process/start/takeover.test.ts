@@ -12,8 +12,7 @@ import { successorOf } from '../../kit/process/successor.js';
 const SENTINEL_USER =
   'user sentinel on >for-servers allchannels +multi +slaveof +ping +exec +subscribe +config|rewrite +role +publish +info +client|setname +client|kill +script|kill';
 
-describe('a takeover from Sentinels with users, scripts, a renamed command and members that are gone', function () {
-  this.timeout(120_000);
+describe('a takeover from Sentinels with users, scripts, a renamed command and members that are gone', () => {
   let site: TakeoverSite;
   let writers: readonly Writer[] = [];
   const calls = (script: string) => readFileSync(join(site.dir, `${script}.log`), 'utf8').split('\n');

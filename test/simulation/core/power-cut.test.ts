@@ -8,8 +8,7 @@ const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
 /** Timeout from the return of the power until clients can write, virtual ms. */
 const BOUND_MS = 10_000;
 
-describe('a site-wide power failure in the middle of a change', function () {
-  this.timeout(180_000);
+describe('a site-wide power failure in the middle of a change', () => {
   for (const [what, begin] of [
     ['failover', (world: World) => world.killServer(5)],
     ['switchover', (world: World) => switchOverTo6(world)],

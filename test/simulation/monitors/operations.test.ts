@@ -7,9 +7,7 @@ import { openSite } from '../../kit/worlds/open-site.js';
 const runOperations = async (seed: number) =>
   (await import('../../../tools/simulator/whole/operations.js')).runOperations(seed);
 
-describe('commands that overlap each other and faults', function () {
-  this.timeout(120_000);
-
+describe('commands that overlap each other and faults', () => {
   for (let seed = 1; seed <= bySuite({ short: 1, long: 10 }); seed++) {
     it(`leave one master, every replicated write and a cluster that recovers: seed ${seed}`, async () => {
       const { violation, succeeded, trace } = await runOperations(seed);

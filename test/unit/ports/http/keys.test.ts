@@ -123,8 +123,7 @@ describe('a monitor with access keys that denies anonymous reads', () => {
       expect((await post(`Bearer ${keyText(key)}`, `${GROUP}/resume`)).status).to.equal(403);
   });
 
-  it('ends an event stream when its key is revoked', async function () {
-    this.timeout(20_000);
+  it('ends an event stream when its key is revoked', async () => {
     const signed = encodeURIComponent(await sign(READER, 'GET', '/api/v1/live'));
     const stream = await fetch(`http://${bed.host}:${bed.server.port}/api/v1/live?authorization=${signed}`);
     expect(stream.status).to.equal(200);

@@ -31,9 +31,7 @@ describe('the transition table', () => {
     });
   }
 
-  it('leads only to the states that it lists, in all scenarios and under random faults @long', function () {
-    // This replays every scenario, which takes over a minute on a busy machine.
-    this.timeout(300_000);
+  it('leads only to the states that it lists, in all scenarios and under random faults @long', () => {
     const watch = watchTransitions();
     for (const scenario of readScenarios(SCENARIOS)) play(scenario);
     for (const leadership of fc.sample(plans(3, 16), { seed: 1, numRuns: 40 })) runPlan(leadership, {});

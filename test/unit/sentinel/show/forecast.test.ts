@@ -32,7 +32,7 @@ describe('the forecast', () => {
     it(`is accurate when a host is lost, for ${what}`, () => {
       for (const lost of [5, 6, 7])
         for (const asked of [lost, lost === 7 ? 6 : 7]) check(begin(options, trouble), lost, asked);
-    }).timeout(10_000);
+    });
   }
 
   it('states whether each server would be promoted, and which limit it exceeds', () => {

@@ -10,9 +10,7 @@ import { waitFor } from '../../../../kit/wait-for.js';
 import { TIMEOUT_MS, attach, attacher } from '../../../../kit/servers/redis-engine.js';
 import { closeAll } from '../redis-bed.js';
 
-describe('the audit of a Redis server', function () {
-  this.timeout(30_000);
-
+describe('the audit of a Redis server', () => {
   afterEach(closeAll);
 
   const problemsOf = async ({ id }: RedisProcess) =>

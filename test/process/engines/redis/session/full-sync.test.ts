@@ -133,8 +133,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
 
     afterEach(() => stop());
 
-    it('are served to another replica alone', async function () {
-      this.timeout(120_000);
+    it('are served to another replica alone', async () => {
       const server = await freshRedis(`repl-diskless-sync-delay ${FOR_EVER}`);
       const toServer = led(server);
       const replica = await freshRedis(`replicaof ${server.id.replace(':', ' ')}`);
