@@ -152,17 +152,20 @@ export function chooseSuccessor(state: State, tried: readonly ServerId[], allowa
 
 /**
  * A server that has writes which the successor of a lost master is missing, or null. With synchronous replication the
- * witnesses supply every acknowledged write. A server that is late in answering counts until it is down, because a
- * failed fetch only delays the promotion.
+ * witnesses supply every acknowledged write. If no server with a fresh report is ahead, one that is late in answering
+ * is tried until it is down.
  */
 export function sourceFor(state: State, server: ServerId): ServerId | null {
-  const candidates = candidatesOf(state).map((candidate) => {
+  const candidates = candidatesOf(state);
+  const successor = candidates.find((candidate) => candidate.server === server);
+  if (successor === undefined || neededWitnesses(state) > 0) return null;
+  const withLate = candidates.map((candidate) => {
     const { isDown, fault, loadingSinceMs } = healthOf(state, candidate.server);
     return { ...candidate, isReachable: !isDown && fault === null && loadingSinceMs === null };
   });
-  const successor = candidates.find((candidate) => candidate.server === server);
-  if (successor === undefined || neededWitnesses(state) > 0) return null;
-  return sourceAmong(candidates, successor, rulesOf(state, { acceptLossBytes: 0 }).highWaterMark)?.server ?? null;
+  const { highWaterMark } = rulesOf(state, { acceptLossBytes: 0 });
+  const source = sourceAmong(candidates, successor, highWaterMark) ?? sourceAmong(withLate, successor, highWaterMark);
+  return source?.server ?? null;
 }
 
 /** Whether the successor reports that it is a master, and not just because it was restarted without its data. */
