@@ -51,7 +51,8 @@ export function stockDebian(downloaded: readonly string[] = DOWNLOADED, installe
 
 function bootstrap(root: string): Promise<unknown> {
   const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', root, MIRROR];
-  return runCommand('debootstrap', words, BUILD_TIMEOUT_MS);
+  // Its mounts must not outlast an interruption.
+  return runCommand('unshare', ['--mount', 'debootstrap', ...words], BUILD_TIMEOUT_MS);
 }
 
 function cached(recipe: string, build: (root: string) => Promise<unknown>): Promise<string> {

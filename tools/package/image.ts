@@ -34,7 +34,9 @@ function debianImage({ node, scratch }: Build): string {
   process.stderr.write(`package: cannot pull ${DEBIAN}; using ${own}, made with debootstrap\n`);
   if (succeeds('image', 'exists', own)) return own;
   const [root, archive] = [join(scratch, 'debian'), join(scratch, 'debian.tar')];
-  runTool('debootstrap', ['--variant=minbase', '--include=nftables', `--arch=${node.arch}`, 'bookworm', root]);
+  const words = ['--variant=minbase', '--include=nftables', `--arch=${node.arch}`, 'bookworm', root];
+  // Its mounts must not outlast an interruption.
+  runTool('unshare', ['--mount', 'debootstrap', ...words]);
   const unneeded = ['var/cache/apt', 'var/lib/apt/lists', 'usr/share/locale'].map((path) => `--exclude=./${path}/*`);
   runTool('tar', ['--create', '--file', archive, '--directory', root, ...unneeded, '.']);
   runTool('podman', ['import', `--arch=${node.arch}`, archive, own]);
