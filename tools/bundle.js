@@ -2,6 +2,7 @@
 // restarted monitor must be back before its lease expires. The result needs no node_modules, and is what the packages
 // contain.
 
+import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -110,8 +111,9 @@ async function bundle(options) {
   for (const { path, contents } of result.outputFiles) {
     if (existsSync(path) && readFileSync(path).equals(contents)) continue;
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(`${path}.${process.pid}`, contents);
-    renameSync(`${path}.${process.pid}`, path);
+    const unfinished = join('dist', randomUUID());
+    writeFileSync(unfinished, contents);
+    renameSync(unfinished, path);
   }
   return result;
 }

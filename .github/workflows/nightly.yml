@@ -26,10 +26,10 @@ jobs:
           - node24-servers
           - kubernetes
           - sentinel
+          - conda
           - acceptance
           - install
           - guides
-          - conda
           - packages
           - docker
           - device

@@ -15,7 +15,8 @@ export async function buildOnce(directory: string, build: (directory: string) =>
   const lock = openSync(`${directory}.lock`, 'w');
   try {
     // The lock belongs to the open file, so it outlasts the program and ends with this process at the latest.
-    await once(spawn('flock', ['3'], { stdio: ['ignore', 'ignore', 'inherit', lock] }), 'exit');
+    const [status] = await once(spawn('flock', ['3'], { stdio: ['ignore', 'ignore', 'inherit', lock] }), 'exit');
+    if (status !== 0) throw new Error(`cannot lock ${directory}.lock`);
     if (existsSync(`${directory}.done`) && existsSync(directory)) return directory;
     for (const path of [`${directory}.done`, directory]) rmSync(path, { recursive: true, force: true });
     mkdirSync(directory);

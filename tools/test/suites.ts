@@ -50,7 +50,8 @@ interface MochaWork {
  * - `parallel`: in one process for each processor.
  * - `isolated`: side by side, each in namespaces of its own (`isolate.sh`), without a way to other machines.
  * - `online`: side by side, and able to download software. Each creates the namespaces for its own hosts.
- * - `serial`: like `online`, but one after the other, for files that are too heavy to run together.
+ * - `serial`: like `online`, but one after the other, for files that are too heavy to run together or use
+ *   the same loopback addresses.
  */
 export type Mode = 'parallel' | 'isolated' | 'online' | 'serial';
 
@@ -183,6 +184,13 @@ export const SUITES: readonly Suite[] = [
     work: long('online', 'test/install/sentinel/*.long.ts'),
   },
   {
+    name: 'conda',
+    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: long('serial', ...CONDA_FILES),
+  },
+  {
     name: 'acceptance',
     summary: 'the reference deployments',
     stage: 'all',
@@ -202,13 +210,6 @@ export const SUITES: readonly Suite[] = [
     stage: 'all',
     ...WITH_SERVERS,
     work: long('online', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
-  },
-  {
-    name: 'conda',
-    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
-    stage: 'all',
-    ...WITH_CONDA,
-    work: long('online', ...CONDA_FILES),
   },
   {
     name: 'packages',

@@ -1,6 +1,7 @@
 // Creates and removes a lab's directory and namespaces, including those left by a run that was killed.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
@@ -14,7 +15,10 @@ export interface LabLife {
 
 /** A process may have only one lab open at a time. The lab is removed even if the run is interrupted. */
 export function beginLab(): LabLife {
-  removeLeftovers();
+  const dir = inTurn(() => {
+    removeLeftovers();
+    return claimLabDirectory();
+  });
   const remove = () => removeLab(process.pid);
   process.once('exit', remove);
   const signals = watchSignals();
@@ -23,7 +27,18 @@ export function beginLab(): LabLife {
     process.off('exit', remove);
     remove();
   };
-  return { dir: claimLabDirectory(), close };
+  return { dir, close };
+}
+
+/** Other labs of this machine may begin at the same moment. */
+function inTurn<T>(work: () => T): T {
+  const lock = openSync('/run/lock/qlab', 'w');
+  try {
+    execFileSync('flock', ['3'], { stdio: ['ignore', 'ignore', 'inherit', lock] });
+    return work();
+  } finally {
+    closeSync(lock);
+  }
 }
 
 /** Turns signals into a normal exit, so that the `exit` handler runs. */
