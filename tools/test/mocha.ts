@@ -15,6 +15,7 @@ import {
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { toError } from '../../src/platform/errors.js';
 import { ROOT } from '../root.js';
 import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
@@ -98,15 +99,19 @@ export async function runMocha(run: MochaRun, options: LaunchOptions): Promise<R
 
 /** Like `runMocha`, beside the other jobs of the pool. Resolves when the last file has started. */
 export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Pool): Promise<Started<Result>> {
-  const compiled = await compile([...run.files, PLUGIN]).catch(() => null);
-  if (compiled === null) return { ended: Promise.resolve({ failure: 'the tests cannot be compiled', tally: NOTHING }) };
+  const compiled = await compile([...run.files, PLUGIN]).catch(toError);
+  if (compiled instanceof Error)
+    return { ended: Promise.resolve(failedWith('the tests cannot be compiled', compiled)) };
   const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
   const session = { ...run, compiled, directory: makeDirectory(), options: { ...options, env } };
   const batches = run.mode === 'isolated' || run.mode === 'online' ? run.files.map((file) => [file]) : [run.files];
   const results: Promise<Result>[] = [];
   for (const [place, files] of batches.entries()) {
     if (options.stop.aborted) break;
-    const job = () => runBatch(session, files, join(session.directory, String(place)));
+    const job = () =>
+      runBatch(session, files, join(session.directory, String(place))).catch((error: unknown) =>
+        failedWith('the runner failed', toError(error)),
+      );
     results.push((await pool.start(job, WEIGHTS[run.mode])).ended);
   }
   const ended = Promise.all(results).finally(() => {
@@ -161,6 +166,10 @@ async function launchBeside(
   const text = readIfPresent(`${prefix}.output`).trim();
   if (text !== '') print(`--- ${files.join(', ')}\n  ${text}\n\n`, options.output);
   return exit;
+}
+
+function failedWith(what: string, { message }: Error): Result {
+  return { failure: `${what}: ${message.replaceAll('\n', ' ')}`, tally: NOTHING };
 }
 
 function combine(results: readonly Result[], batches: readonly (readonly string[])[]): Result {

@@ -1,7 +1,7 @@
 // Runs jobs at the same time, as many as the machine has processor time for. Tests of real servers mostly wait, but their
 // leases would expire on an overloaded machine.
 
-import { availableParallelism, cpus } from 'node:os';
+import { availableParallelism, cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Capacity {
@@ -56,7 +56,8 @@ async function hasRoom(): Promise<boolean> {
   return idleMs() - before >= WANTED_IDLE_SHARE * OBSERVATION_MS;
 }
 
-/** Includes the time of background work, which gives way. */
+/** Includes the time of background work, which gives way, unless the jobs themselves have a low priority. */
 function idleMs(): number {
-  return cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
+  const isAhead = getPriority() <= 0;
+  return cpus().reduce((sum, { times }) => sum + times.idle + (isAhead ? times.nice : 0), 0);
 }

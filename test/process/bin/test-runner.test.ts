@@ -58,7 +58,7 @@ describe('mocha under the test runner', () => {
   for (const [what, source, failure] of [
     ['passes if its tests pass', `describe('a', () => { it('passes', () => {}); });`, null],
     ['fails if a file cannot be loaded', `throw new Error('no');`, 'exit status 1'],
-    ['fails if a file cannot be compiled', 'describe(', 'the tests cannot be compiled'],
+    ['fails if a file cannot be compiled', 'describe(', 'the tests cannot be compiled: Build failed with 1 error'],
     ['fails if a test is skipped', `it('passes', () => {}); it('is skipped');`, 'a test was skipped'],
     [
       'fails if a test exits',
@@ -68,7 +68,7 @@ describe('mocha under the test runner', () => {
     ['fails if there is no test', '', 'no test ran'],
   ] as const) {
     it(what, async () => {
-      expect((await run({ a: source })).failure).to.equal(failure);
+      expect((await run({ a: source })).failure?.replace(/: \S+a\.ts:.*/, '') ?? null).to.equal(failure);
     });
   }
 
