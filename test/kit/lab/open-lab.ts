@@ -6,10 +6,11 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Lab } from './lab.js';
-import { SOCKET_TIMEOUT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
+import { startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
 import { beginLab } from './hosts/lifecycle.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
 import { createNetwork, type Network } from './hosts/network.js';
+import { REQUEST_TIMEOUT_MS } from '../soon.js';
 
 export interface LabOptions {
   readonly program: MonitorProgram;
@@ -66,6 +67,6 @@ async function waitForReplication(plans: readonly HostPlan[]): Promise<void> {
   const replicas = plans.filter(({ hasServer }) => hasServer).length - 1;
   const path = join(plans[0]?.site.dir ?? '', 'redis.sock');
   const missing = () =>
-    replicationObstacle(askRedis({ path, command: ['INFO', 'replication'], timeoutMs: SOCKET_TIMEOUT_MS }), replicas);
+    replicationObstacle(askRedis({ path, command: ['INFO', 'replication'], timeoutMs: REQUEST_TIMEOUT_MS }), replicas);
   await waitUntil({ what: 'replication between the servers', timeoutMs: 20_000, timers, missing });
 }

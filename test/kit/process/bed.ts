@@ -7,6 +7,7 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { MANAGED } from '../servers/redis-server.js';
+import { REQUEST_TIMEOUT_MS } from '../soon.js';
 import { waitFor } from '../wait-for.js';
 import { GROUP, Site } from './site.js';
 
@@ -45,7 +46,7 @@ export class Bed extends Site {
    * Retries once if the connection was closed, because monitors disconnect the clients of a server whose role changes.
    */
   async redis(n: number, ...command: [string, ...string[]]): Promise<unknown> {
-    const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, timeoutMs: 2000 });
+    const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, timeoutMs: REQUEST_TIMEOUT_MS });
     return await ask().catch((error: unknown) => {
       if (String(error).includes('Connection is closed')) return ask();
       throw error;

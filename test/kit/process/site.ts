@@ -14,6 +14,7 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { ROOT } from '../../../tools/root.js';
 import { readLogLines } from '../log-lines.js';
 import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';
+import { REQUEST_TIMEOUT_MS } from '../soon.js';
 import { waitFor, waitOn } from '../wait-for.js';
 import { ts } from './programs.js';
 
@@ -127,7 +128,9 @@ export class Site {
   }
 
   async #get<T>(n: number, path: string): Promise<T> {
-    const answer = await fetch(`http://${this.address(n)}:8379/api/v1/${path}`, { signal: AbortSignal.timeout(2000) });
+    const answer = await fetch(`http://${this.address(n)}:8379/api/v1/${path}`, {
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    });
     if (!answer.ok) throw new Error(`monitor ${n} answers ${answer.status}: ${await answer.text()}`);
     return (await answer.json()) as T;
   }

@@ -5,11 +5,11 @@ import { KeepalivedHosts } from './keepalived-hosts.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 
 /** A holder that pauses for more than three intervals loses the address. */
-const ADVERT_MS = 300;
+const ADVERT_MS = 1000;
 /** Longer than any takeover with this interval. */
-const QUIET_MS = 1500;
+const QUIET_MS = 5 * ADVERT_MS;
 
-describe('the number in the track file of a generated keepalived.conf', function () {
+describe('the number in the track file of a generated keepalived.conf', () => {
   let hosts: KeepalivedHosts;
 
   before(async () => {

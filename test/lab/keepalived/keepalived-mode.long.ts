@@ -119,7 +119,8 @@ describe('a virtual address that keepalived moves', () => {
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     it(`is removed when the lease expires, even if the monitor gets ${signal}, and comes back with the monitor`, async () => {
       lab.host(old).monitor.kill(signal);
-      const leaseEndMs = await leaseEndOf(documentOf(lab.host(old === 1 ? 2 : 1)));
+      const voters = lab.hosts.filter(({ number }) => number !== old);
+      const leaseEndMs = Math.max(...(await Promise.all(voters.map((voter) => leaseEndOf(documentOf(voter))))));
       await watch.waitFor(null);
       // A slow watcher sees the address for the last time earlier, never later.
       expect(watch.holdings().findLast(({ host }) => host === old)?.toMs).to.be.below(leaseEndMs);

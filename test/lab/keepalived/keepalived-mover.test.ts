@@ -10,12 +10,12 @@ import { KeepalivedHosts } from './keepalived-hosts.js';
 import { SOON_MS } from '../../kit/soon.js';
 
 /** A holder that pauses for more than three intervals loses the address. */
-const ADVERT_MS = 300;
+const ADVERT_MS = 1000;
 /** For a request that must fail. It is longer than a takeover. */
-const GIVE_UP_MS = 1500;
+const GIVE_UP_MS = 5 * ADVERT_MS;
 const LONG_MS = 60_000;
 
-describe('virtual addresses that the real keepalived moves', function () {
+describe('virtual addresses that the real keepalived moves', () => {
   let hosts: KeepalivedHosts;
   const owned = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const movers = new Map<string, VirtualAddressMover>();
@@ -77,7 +77,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   });
 
   it('are removed from a host when its lease expires', async () => {
-    expect(await claim('b', 1500)).to.deep.equal({ isDone: true });
+    expect(await claim('b', 5000)).to.deep.equal({ isDone: true });
     await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
     expect(hosts.holders()).to.deep.equal([]);
   });

@@ -56,7 +56,9 @@ describe('HAProxy with the file that ts prints', () => {
   /** Opens several connections, and returns the address of the server that each one reaches. */
   async function serversAt(port: number): Promise<readonly string[]> {
     const ask = () =>
-      askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], timeoutMs: 2000 }) as Promise<string[]>;
+      askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], timeoutMs: SOON_MS }) as Promise<
+        string[]
+      >;
     return (await Promise.all([ask(), ask(), ask(), ask(), ask()])).map(([, address = '']) => address);
   }
 

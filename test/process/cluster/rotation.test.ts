@@ -84,7 +84,7 @@ describe('ts rotate', () => {
     });
     for (const n of HOSTS) {
       for (const [name, text] of Object.entries(OLD)) writeFileSync(fileOf(n, name), `${text}\n`, { mode: 0o640 });
-      const group = { down_after: '3s', auth: { password_file: fileOf(n, 'password') } };
+      const group = { auth: { password_file: fileOf(n, 'password') } };
       await site.startMonitor(n, { monitor: { secret_file: fileOf(n, 'secret') }, group });
     }
     await settle();

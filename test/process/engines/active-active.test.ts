@@ -13,7 +13,7 @@ describe('active-active web servers next to an application group', () => {
   before(async () => {
     work = new Work((fleet = new Fleet()));
     [ui, core] = [await startWebMembers(fleet, 8080), await startWebMembers(fleet, 8000)];
-    const at = (port: number) => ({ servers: fleet.addresses.map((host) => `${host}:${port}`), down_after: '2s' });
+    const at = (port: number) => ({ servers: fleet.addresses.map((host) => `${host}:${port}`) });
     await fleet.startMonitors([
       { name: 'ui', engine: 'http', ...at(8080), http: { min_healthy: 2 } },
       { name: 'core', engine: 'http', ...at(8000), depends_on: 'ui' },

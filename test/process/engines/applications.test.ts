@@ -13,7 +13,7 @@ describe('application groups', () => {
   const running: Awaited<ReturnType<Fleet['run']>>[] = [];
   before(async () => {
     fleet = new Fleet();
-    await fleet.startMonitors(fleet.profile('leader-standby').map((group) => ({ ...group, down_after: '2s' })));
+    await fleet.startMonitors(fleet.profile('leader-standby'));
   });
   beforeEach(() => void (work = new Work(fleet, `work-${Date.now()}`)));
   afterEach(() => Promise.all(running.splice(0).map((each) => each.stop(3000))));

@@ -41,7 +41,7 @@ describe('a pair of shared volumes with the engine command', () => {
       ];
       const follow = ['sh', '-c', `[ ! -e ${slow()} ] || sleep 0.6; exec "$@"`, 'follow', ...(command['follow'] ?? [])];
       const programs = { ...command, check, follow, reinit, promote: [promoter(n), ...words], timeout: '2s' };
-      return [{ ...volumes.group, virtual_addresses: [], down_after: '2s', command: programs }];
+      return [{ ...volumes.group, virtual_addresses: [], command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
     watch = setInterval(() => (doubles += Number(volumes.exported().length > 1 && volumes.exported().length > 1)), 2);

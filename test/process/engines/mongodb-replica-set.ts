@@ -28,7 +28,6 @@ export function describeReplicaSet<Set extends MongoSet>(
       name: GROUP,
       engine: 'mongodb',
       servers: fleet.addresses,
-      down_after: '2s',
       mongodb: { stuck_after: '2s' },
       ...keys,
     });

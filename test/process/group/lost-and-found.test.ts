@@ -11,8 +11,7 @@ import { successorOf } from '../../kit/process/successor.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
-/** Each write is flushed, and the monitors wait for the same disk. A short lease could expire meanwhile. */
-const SETTINGS = { group: { min_healthy_replicas: 0, lease: '3s', replica_timeout: '2s' } };
+const SETTINGS = { group: { min_healthy_replicas: 0, replica_timeout: '2s' } };
 const LONELY_KEYS = 50;
 
 describe('a returning master with writes that no other server has', () => {

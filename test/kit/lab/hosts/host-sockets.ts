@@ -1,15 +1,14 @@
 // HTTP requests to a lab monitor through its relay's Unix socket.
 
 import { request, type RequestOptions } from 'node:http';
-
-const TIMEOUT_MS = 2000;
+import { REQUEST_TIMEOUT_MS } from '../../soon.js';
 
 export async function getDocument(socket: string, path: string): Promise<unknown> {
   return JSON.parse(await getText(socket, path));
 }
 
 export async function getText(socket: string, path: string): Promise<string> {
-  const { status, text } = await send({ socketPath: socket, path, timeout: TIMEOUT_MS });
+  const { status, text } = await send({ socketPath: socket, path, timeout: REQUEST_TIMEOUT_MS });
   if (status !== 200) throw new Error(`${path} returned ${status}: ${text}`);
   return text;
 }

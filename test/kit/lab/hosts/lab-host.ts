@@ -15,6 +15,7 @@ import { bundled } from './bundled.js';
 import type { Network } from './network.js';
 import type { Route } from './relay.js';
 import { TOOL_PATH } from './system-tool.js';
+import { REQUEST_TIMEOUT_MS } from '../../soon.js';
 
 export interface LabHost {
   /** From 1. */
@@ -40,8 +41,6 @@ export interface HostPlan {
   readonly hasServer: boolean;
 }
 
-export const SOCKET_TIMEOUT_MS = 2000;
-
 /** Starts the host's relay and server. */
 export async function startServer(plan: HostPlan): Promise<ProcessHandle | null> {
   const { number, site, program, network } = plan;
@@ -64,7 +63,7 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
   const socket = (which: LabPort) => socketFile(dir, which);
   const ask = (which: LabPort, ...command: [string, ...string[]]) => {
     const password = which === 'resp' ? program.password : undefined;
-    return askRedis({ path: socket(which), password, command, timeoutMs: SOCKET_TIMEOUT_MS });
+    return askRedis({ path: socket(which), password, command, timeoutMs: REQUEST_TIMEOUT_MS });
   };
   return { number, address, dir, server, monitor, socket, ask };
 }

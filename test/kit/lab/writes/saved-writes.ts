@@ -10,6 +10,7 @@ import { askRedis } from '../../../../tools/local-hosts/redis-client.js';
 import { prepareRedis } from '../../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
+import { REQUEST_TIMEOUT_MS } from '../../soon.js';
 
 const LOAD_TIMEOUT_MS = 10_000;
 
@@ -54,7 +55,7 @@ async function withSpareServer(entry: string, use: (ask: Ask) => Promise<void>):
   const path = join(dir, 'spare.sock');
   const launch = prepareRedis({ address: '127.0.0.1', port: 0, dir, master: null, lines: [`unixsocket ${path}`] });
   const server = await startProcess({ launch, timers });
-  const ask = (...command: [string, ...string[]]) => askRedis({ path, command, timeoutMs: 2000 });
+  const ask = (...command: [string, ...string[]]) => askRedis({ path, command, timeoutMs: REQUEST_TIMEOUT_MS });
   try {
     const missing = () => ask('PING').then(() => null, String);
     await waitUntil({ what: 'a spare server with the snapshot', timeoutMs: LOAD_TIMEOUT_MS, timers, missing });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { hostOf, monitorId, serverId, type Message } from '../../../../sentinel/index.js';
-import { systemTimers } from '../../../../src/platform/timers.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
 import { connectRawPeer, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
@@ -128,10 +128,12 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('end a handshake that takes longer than a minute', async () => {
-    const acceptor = await start(ACCEPTOR, { timers: accelerated(600) });
+    const timers = createManualTimers();
+    const acceptor = await start(ACCEPTOR, { timers });
     const rawPeer = await connectRawPeer(acceptor.id);
     rawPeer.send('QUORATE', 'LINK', greeting(acceptor, RAW_PEER));
     expect((await rawPeer.next())?.[1]).to.equal('CHALLENGE');
+    timers.advance(61_000);
     expect(await rawPeer.next()).to.equal(null);
     expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['timeout']);
   });
@@ -154,12 +156,6 @@ describe('peers/links, tested by a program at the other end', () => {
     expect(acceptor.logged[0]?.fields).to.include(failure);
     expect(acceptor.links.stateOf(RAW_PEER).failure).to.include(failure);
   });
-});
-
-/** The factor by which time is accelerated. */
-const accelerated = (factor: number) => ({
-  nowMs: () => systemTimers.nowMs() * factor,
-  after: (ms: number, run: () => void) => systemTimers.after(ms / factor, run),
 });
 
 const greeting = (acceptor: BedMonitor, monitor: string, instance = 'd'.repeat(32)): string =>
