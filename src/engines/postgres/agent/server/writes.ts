@@ -48,6 +48,7 @@ export class Writes {
   /** Counts of started operations. A fence and an unfence each abort when the other starts. */
   #fences = 0;
   #unfences = 0;
+  #fencesInProgress = 0;
   #unfencesInProgress = 0;
   /** Start of the first attempt that has not succeeded yet. */
   #unfencingSinceMs: number | null = null;
@@ -82,7 +83,7 @@ export class Writes {
     return (
       this.#options.hbaFence.isEnabled &&
       this.#cancelHold === null &&
-      this.#unfencesInProgress === 0 &&
+      this.#fencesInProgress + this.#unfencesInProgress === 0 &&
       this.fencedMs() === null
     );
   }
@@ -104,6 +105,15 @@ export class Writes {
 
   /** Resolves when writes can no longer be acknowledged. */
   async fence(): Promise<void> {
+    this.#fencesInProgress += 1;
+    try {
+      await this.#stopWrites();
+    } finally {
+      this.#fencesInProgress -= 1;
+    }
+  }
+
+  async #stopWrites(): Promise<void> {
     const { site, log, postmaster, sessions, hbaFence } = this.#options;
     const unfences = this.#unfences;
     if (this.#cancelHold !== null && this.#drained !== null)
