@@ -20,7 +20,7 @@ export function nextPackage(): Promise<string> {
   return packageNamed('next', async (output) => {
     const tree = temporaryDirectory();
     await buildNextRelease(tree);
-    for (const part of ['tools/package', 'tools/root.ts', 'src', 'sentinel', 'package-lock.json'])
+    for (const part of ['tools/package', 'tools/root.ts', 'package-lock.json'])
       cpSync(join(ROOT, part), join(tree, part), { recursive: true });
     cpSync(join(tree, 'dist/src/platform/version.js'), join(tree, 'src/platform/version.ts'));
     await build('node --import tsx tools/package/main.ts --format deb', tree, output);

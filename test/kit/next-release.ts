@@ -45,9 +45,9 @@ const PATCHES: readonly (readonly [module: string, from: string, to: string])[] 
 /** Fills `directory` with a tree like that of a checkout after `npm run build`, and returns its version. */
 export async function buildNextRelease(directory: string): Promise<string> {
   const isWanted = (path: string): boolean => !/\.(?:d\.ts|map|tsbuildinfo)$/.test(path);
-  for (const part of ['bin', 'dist/src', 'dist/sentinel', 'dist/page', 'src/ports/page/browser', 'conf', 'docs'])
+  for (const part of ['bin', 'dist/src', 'dist/sentinel', 'src', 'sentinel', 'conf', 'docs'])
     cpSync(join(ROOT, part), join(directory, part), { recursive: true, filter: isWanted });
-  for (const name of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE'])
+  for (const name of ['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'tsconfig.json'])
     cpSync(join(ROOT, name), join(directory, name));
   symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
   const [major, minor] = (await readVersion()).split('.');
