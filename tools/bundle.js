@@ -90,7 +90,8 @@ const services = [
   'main/quorate-backup.js',
   'main/quorate-container.js',
 ];
-const programs = [...services, ...largeCommands];
+// The order of the entry points decides the names of the shared files, which must be the same in every build.
+const programs = [...services, ...[...largeCommands].sort()];
 const { metafile } = await bundle({
   ...COMMON,
   // The output is flat, because esbuild writes the paths of external files relative to the output directory.
