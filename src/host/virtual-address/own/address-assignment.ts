@@ -36,6 +36,8 @@ export class AddressAssignment {
   #repairedAtMs = Number.NEGATIVE_INFINITY;
   #lateAtMs = Number.NEGATIVE_INFINITY;
   #held: { readonly binding: Binding; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
+  /** When the lifetime in the kernel ends, unless it is renewed. That is up to a second before the lease does. */
+  #assignedUntilMs = Number.NEGATIVE_INFINITY;
   #problem: string | null = null;
   /** Whether the interface was missing, down or without carrier at the last renewal. */
   #isUnusable = false;
@@ -187,10 +189,14 @@ export class AddressAssignment {
   async #put(timeoutMs: number): Promise<FailureReason> {
     const { link, timers } = this.#options;
     if (this.#held === null) return 'cancelled by a release';
-    const leftMs = this.#held.untilMs - timers.nowMs();
+    const nowMs = timers.nowMs();
+    const leftMs = this.#held.untilMs - nowMs;
     if (leftMs <= 0) return 'the lease has expired';
-    const added = await link.kernel.add(this.#held.binding, Math.max(1, Math.floor(leftMs / 1000)), timeoutMs);
-    return added.isDone ? null : added.reason;
+    const seconds = Math.max(1, Math.floor(leftMs / 1000));
+    const added = await link.kernel.add(this.#held.binding, seconds, timeoutMs);
+    if (!added.isDone) return added.reason;
+    this.#assignedUntilMs = nowMs + 1000 * seconds;
+    return null;
   }
 
   async #removeAll(bindings: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
@@ -256,6 +262,7 @@ export class AddressAssignment {
     const held = this.#held;
     const isHeld = () => held !== null && held === this.#held && timers.nowMs() < held.untilMs;
     if (held === null || !isHeld()) return false;
+    if (timers.nowMs() >= this.#assignedUntilMs) return true;
     const { mac, binding } = held;
     for (const frame of announcementsOf(address, mac)) link.sendFrame(frame);
     const { interfaceIndex } = binding;

@@ -37,13 +37,17 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(link.asked).to.deep.equal([`add ${ADDRESS}/32 3s`, `add ${ADDRESS}/32 5s`]);
   });
 
-  it('is announced repeatedly, but not after the lease has expired', async () => {
-    const { claim, timers, announced } = moverWith();
-    await claim(2000);
-    timers.advance(1300);
-    expect(announced()).to.equal(8);
-    timers.advance(100_000);
-    expect(announced()).to.equal(8);
+  it('is announced repeatedly, but not after its lifetime or the lease has ended', async () => {
+    // The lifetimes are 2 s and 1 s. The fifth announcement is due after 2.5 s, and the third after 0.3 s.
+    for (const [untilMs, frames] of [
+      [2900, 8],
+      [300, 4],
+    ] as const) {
+      const { claim, timers, announced } = moverWith();
+      await claim(untilMs);
+      timers.advance(100_000);
+      expect(announced()).to.equal(frames);
+    }
   });
 
   it('is released in order: its route, its connections, then every copy; after that the watchdog is disarmed', async () => {
