@@ -6,25 +6,23 @@ import { startMocha, type WorkResult } from './mocha.js';
 import { isBelow, type Selection } from './options.js';
 import type { Machine } from './run.js';
 import { Pool, type Started } from './side-by-side.js';
-import { filesOf, sharesMachine, type CommandLine, type Suite } from './suites.js';
+import { filesOf, type CommandLine, type Suite } from './suites.js';
 
 export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop' | 'env'> {
   readonly history: History;
   /** A run that selects some tests proves only part of a suite, so it is not recorded. */
   readonly selection: Selection;
-  /** Those of this run. */
-  readonly suites: readonly Suite[];
 }
 
 const KEPT_CHARACTERS = 4096;
 /** Linux may share the processors among sessions first, so the priority of the session is lowered too. */
 const AT_LOWEST_PRIORITY = 'echo 19 2> /dev/null > /proc/self/autogroup; exec nice -n 19 "$0" "$@"';
 
-export function thisMachine({ history, selection, suites, ...launching }: MachineOptions): Machine {
-  const sharing = { pool: new Pool(), isOnlySuite: suites.filter(sharesMachine).length <= 1 };
+export function thisMachine({ history, selection, ...launching }: MachineOptions): Machine {
+  const pool = new Pool();
   return {
     setUp: (command) => setUp(command, launching),
-    start: (suite) => start(suite, selection, launching, sharing),
+    start: (suite) => start(suite, selection, launching, pool),
     record: (outcome) => {
       if (selection.grep === null && selection.paths.length === 0) history.record(outcome);
     },
@@ -51,7 +49,7 @@ async function start(
   suite: Suite,
   { grep, paths }: Selection,
   options: LaunchOptions,
-  { pool, isOnlySuite }: { pool: Pool; isOnlySuite: boolean },
+  pool: Pool,
 ): Promise<Started<WorkResult>> {
   const { name, work } = suite;
   if (work.kind === 'command') {
@@ -62,7 +60,7 @@ async function start(
   }
   const files = filesOf(suite).filter((file) => paths.length === 0 || isBelow(file, paths));
   say(`> ${name}: ${files.length === 1 ? files[0] : `${files.length} files`}`);
-  return await startMocha({ ...work, files, isOnlySuite, grep: grep ?? '' }, options, pool);
+  return await startMocha({ ...work, files, grep: grep ?? '' }, options, pool);
 }
 
 function say(line: string): void {

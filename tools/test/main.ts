@@ -37,7 +37,7 @@ async function run({ suites, passedBefore, selection, isStrict }: TestOptions): 
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => stop.abort());
   // The test files share what they build, such as the Debian package.
   const env = { TEST_BUILDS: mkdtempSync(join(tmpdir(), 'quorate-builds-')) };
-  const machine = thisMachine({ cwd: ROOT, stop: stop.signal, env, history, selection, suites });
+  const machine = thisMachine({ cwd: ROOT, stop: stop.signal, env, history, selection });
   const outcomes = await runSuites(suites, passedBefore, machine).finally(() =>
     rmSync(env.TEST_BUILDS, { recursive: true, force: true }),
   );

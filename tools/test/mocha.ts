@@ -20,7 +20,7 @@ import { ROOT } from '../root.js';
 import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
 import { Pool, type Started } from './side-by-side.js';
-import type { CommandLine, Mode } from './suites.js';
+import { isSideBySide, type CommandLine, type Mode } from './suites.js';
 
 export interface MochaRun {
   /** Absolute, or relative to the root of the checkout. */
@@ -32,8 +32,6 @@ export interface MochaRun {
   readonly grep?: string;
   /** Starts another version of Node. */
   readonly node?: CommandLine;
-  /** Whether no other suite runs meanwhile, so that the output of a single process can be printed as it comes. */
-  readonly isOnlySuite?: boolean;
   /** For mocha. */
   readonly flags?: readonly string[];
 }
@@ -87,8 +85,8 @@ const V8_FLAGS = [
 ];
 const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
-/** Stock hosts boot and install packages in bursts, after waiting for a download or for the package. */
-const WEIGHTS: Readonly<Record<Mode, number>> = { parallel: 1, isolated: 1, online: 2, serial: 2 };
+/** The stock hosts of one file need a whole processor, but not from their start, when the pool looks for room. */
+const FILES_PER_PROCESSOR = { isolated: 4, other: 1 };
 
 type Result = Required<WorkResult>;
 
@@ -104,7 +102,8 @@ export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Po
     return { ended: Promise.resolve(failedWith('the tests cannot be compiled', compiled)) };
   const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
   const session = { ...run, compiled, directory: makeDirectory(), options: { ...options, env } };
-  const batches = run.mode === 'isolated' || run.mode === 'online' ? run.files.map((file) => [file]) : [run.files];
+  const perProcessor = FILES_PER_PROCESSOR[run.mode === 'isolated' ? 'isolated' : 'other'];
+  const batches = isSideBySide(run.mode) ? run.files.map((file) => [file]) : [run.files];
   const results: Promise<Result>[] = [];
   for (const [place, files] of batches.entries()) {
     if (options.stop.aborted) break;
@@ -112,7 +111,7 @@ export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Po
       runBatch(session, files, join(session.directory, String(place))).catch((error: unknown) =>
         failedWith('the runner failed', toError(error)),
       );
-    results.push((await pool.start(job, WEIGHTS[run.mode])).ended);
+    results.push((await pool.start(job, perProcessor)).ended);
   }
   const ended = Promise.all(results).finally(() => {
     compiled.remove();
@@ -147,8 +146,9 @@ async function runBatch(session: Session, files: readonly string[], prefix: stri
   const isolation = isIsolated ? { TIMES_FILE: timesFile, TMPDIR: join(directory, 't') } : {};
   const launching = { ...options, env: { ...options.env, ...isolation, TALLY_FILE: tallyFile } };
   const command = commandFor(session, files);
-  const isAlone = mode === 'parallel' || (session.isOnlySuite === true && files.length === session.files.length);
-  const exit = await (isAlone ? launch(command, launching) : launchBeside(command, launching, { files, prefix }));
+  const exit = await (isSideBySide(mode)
+    ? launchBeside(command, launching, { files, prefix })
+    : launch(command, launching));
   const { failure, tally } = readResult(exit, tallyFile, compiled);
   const cpu = isIsolated ? { cpuMs: cpuMsIn(readIfPresent(timesFile)) } : {};
   return { failure, tally: { ...tally, files: tally.files.map((time) => ({ ...time, ...cpu })) } };

@@ -2,7 +2,7 @@
 
 import type { Tally, WorkResult } from './mocha.js';
 import type { Started } from './side-by-side.js';
-import { chooseSuites, sharesMachine, type CommandLine, type Suite } from './suites.js';
+import { chooseSuites, mayOverlap, type CommandLine, type Suite } from './suites.js';
 
 export type Outcome = { readonly name: string } & (
   | { readonly kind: 'passed'; readonly ms: number; readonly tally?: Tally }
@@ -27,8 +27,7 @@ const INTERRUPTED = 'the run was interrupted';
 
 /**
  * Prepares the machine for all suites before the first one starts, so that nobody waits an hour to learn of a missing
- * right. A suite in `passedBefore` runs again only if one that does run comes `after` it. Suites that share
- * the machine overlap; any other suite runs alone.
+ * right. A suite in `passedBefore` runs again only if one that does run comes `after` it.
  *
  * @returns an outcome for each suite, in the same order
  */
@@ -44,15 +43,12 @@ export async function runSuites(
   const begin = async (suite: Suite): Promise<Started<Outcome>> => {
     const { name } = suite;
     if (!due.includes(suite)) return { ended: Promise.resolve({ name, kind: 'passed before' }) };
-    if (!sharesMachine(suite)) await Promise.all(outcomes.values());
+    for (const earlier of due.slice(0, due.indexOf(suite)))
+      if (!mayOverlap(suite, earlier)) await outcomes.get(earlier.name);
     const reason = obstacles.get(name) ?? (machine.stop.aborted ? INTERRUPTED : await unmetOrder(suite, outcomes));
     return reason === null ? startSuite(suite, machine) : { ended: Promise.resolve({ name, kind: 'not run', reason }) };
   };
-  for (const suite of suites) {
-    const { ended } = await begin(suite);
-    outcomes.set(suite.name, ended);
-    if (!sharesMachine(suite)) await ended;
-  }
+  for (const suite of suites) outcomes.set(suite.name, (await begin(suite)).ended);
   return await Promise.all(outcomes.values());
 }
 

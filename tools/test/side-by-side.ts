@@ -7,8 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export interface Capacity {
   /** This many jobs run however busy the machine is. */
   readonly least: number;
-  /** The greatest total weight of the jobs that run. */
-  readonly most: number;
+  readonly processors: number;
   /** Observes the machine for a moment. @returns whether it has room for another job */
   readonly hasRoom: () => Promise<boolean>;
 }
@@ -21,33 +20,23 @@ export interface Started<T> {
 const OBSERVATION_MS = 500;
 /** Of one processor. A job needs most at its start. */
 const WANTED_IDLE_SHARE = 0.6;
-const WEIGHT_PER_PROCESSOR = 4;
 
 export class Pool {
   readonly #capacity: Capacity;
-  #jobs = 0;
-  #weight = 0;
+  #running = 0;
 
-  constructor(capacity = capacityOfThisMachine()) {
+  constructor(capacity: Capacity = { least: 2, processors: availableParallelism(), hasRoom }) {
     this.#capacity = capacity;
   }
 
-  /** Waits for room, and starts the job. `weight` is above 1 for a job whose load may rise long after its start. */
-  async start<T>(job: () => Promise<T>, weight = 1): Promise<Started<T>> {
-    const { least, most, hasRoom } = this.#capacity;
-    while (this.#jobs >= least && !((await hasRoom()) && this.#weight + weight <= most));
-    this.#jobs++;
-    this.#weight += weight;
-    const ended = job().finally(() => {
-      this.#jobs--;
-      this.#weight -= weight;
-    });
-    return { ended };
+  /** Waits for room, and for fewer than `perProcessor` jobs on each processor. Then it starts the job. */
+  async start<T>(job: () => Promise<T>, perProcessor: number): Promise<Started<T>> {
+    const capacity = this.#capacity;
+    const most = perProcessor * capacity.processors;
+    while (this.#running >= capacity.least && !((await capacity.hasRoom()) && this.#running < most));
+    this.#running++;
+    return { ended: job().finally(() => this.#running--) };
   }
-}
-
-function capacityOfThisMachine(): Capacity {
-  return { least: 2, most: WEIGHT_PER_PROCESSOR * availableParallelism(), hasRoom };
 }
 
 async function hasRoom(): Promise<boolean> {

@@ -46,12 +46,11 @@ interface MochaWork {
 }
 
 /**
- * How the files of a suite run. All modes but the first share the machine with other suites.
+ * How the files of a suite run.
  * - `parallel`: in one process for each processor.
  * - `isolated`: side by side, each in namespaces of its own (`isolate.sh`), without a way to other machines.
  * - `online`: side by side, and able to download software. Each creates the namespaces for its own hosts.
- * - `serial`: like `online`, but one after the other, for files that are too heavy to run together or use
- *   the same loopback addresses.
+ * - `serial`: one after the other, for those that need the machine for themselves.
  */
 export type Mode = 'parallel' | 'isolated' | 'online' | 'serial';
 
@@ -79,7 +78,7 @@ const CONDA_FILES = [
   'test/install/{postgres-data,acceptance/active-active}.long.ts',
 ];
 
-/** In the order in which they start. Those that share the machine are adjacent, with the short ones last. */
+/** In the order in which they start. Those that may overlap are adjacent, with the short ones last. */
 export const SUITES: readonly Suite[] = [
   { name: 'build', summary: 'compiles the product', stage: 'check', work: script('build') },
   { name: 'format', summary: 'checks the format of the source', stage: 'check', work: script('format:check') },
@@ -181,7 +180,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'the writes that Quorate and Redis Sentinel keep',
     stage: 'all',
     ...WITH_SERVERS,
-    work: long('online', 'test/install/sentinel/*.long.ts'),
+    work: long('serial', 'test/install/sentinel/*.long.ts'),
   },
   {
     name: 'conda',
@@ -273,9 +272,15 @@ export function chooseSuites(table: readonly Suite[], names: readonly string[]):
   return table.filter(({ name }) => chosen.has(name));
 }
 
-/** Whether other such suites may run beside this one. The rest keep every processor busy. */
-export function sharesMachine({ work }: Suite): boolean {
-  return work.kind === 'mocha' ? work.mode !== 'parallel' : work.isBackground === true;
+/** Whether each file runs in a process of its own, beside others. */
+export function isSideBySide(mode: Mode): boolean {
+  return mode === 'isolated' || mode === 'online';
+}
+
+/** Suites of different modes never run together, because the services of stock hosts would starve a lab. */
+export function mayOverlap({ work: a }: Suite, { work: b }: Suite): boolean {
+  if (a.kind === 'mocha' && b.kind === 'mocha') return a.mode === b.mode && isSideBySide(a.mode);
+  return [a, b].some((work) => work.kind === 'command' && work.isBackground === true);
 }
 
 /**

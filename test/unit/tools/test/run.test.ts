@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { exitStatus, runSuites, type Outcome } from '../../../../tools/test/run.js';
-import type { Suite } from '../../../../tools/test/suites.js';
+import type { Mode, Suite } from '../../../../tools/test/suites.js';
 
 interface Plan {
   /** The suites and setup commands that fail. */
@@ -9,11 +9,9 @@ interface Plan {
   readonly interruptedIn?: string;
   readonly passedBefore?: readonly string[];
   readonly obstacle?: string;
-  /** The suites that share the machine. */
-  readonly sharing?: readonly string[];
+  /** By suite. The others are commands. */
+  readonly modes?: Readonly<Record<string, Mode>>;
 }
-
-const ISOLATED = { kind: 'mocha', files: [], mode: 'isolated', isShort: true } as const;
 
 describe('a run of test suites', () => {
   it('prepares the machine first and once, and then runs each suite in order', async () => {
@@ -23,8 +21,10 @@ describe('a run of test suites', () => {
     expect(outcomes[0]).to.deep.equal({ name: 'build', kind: 'passed', ms: 1000 });
   });
 
-  it('lets only the suites that share the machine overlap', async () => {
-    expect((await run({ sharing: ['format', 'process'] })).overlaps).to.deep.equal(['format process']);
+  it('lets suites overlap only if their files run side by side in the same mode', async () => {
+    const overlapsOf = async (modes: Plan['modes'] = {}) => (await run({ modes })).overlaps;
+    expect(await overlapsOf({ format: 'online', process: 'isolated', lab: 'isolated' })).to.deep.equal(['process lab']);
+    expect(await overlapsOf({ process: 'serial', lab: 'serial' })).to.deep.equal([]);
   });
 
   it('continues after a failure', async () => {
@@ -97,7 +97,7 @@ describe('a run of test suites', () => {
   }
 });
 
-async function run({ failing = [], interruptedIn, passedBefore = [], obstacle, sharing = [] }: Plan) {
+async function run({ failing = [], interruptedIn, passedBefore = [], obstacle, modes = {} }: Plan) {
   const stop = new AbortController();
   const steps: string[] = [];
   const recorded: string[] = [];
@@ -113,7 +113,10 @@ async function run({ failing = [], interruptedIn, passedBefore = [], obstacle, s
     suite('format'),
     suite('process', { after: 'build', setup: [['servers']] }),
     suite('lab', { after: 'build', setup: [['servers']], needs: [() => obstacle ?? null] }),
-  ].map((each) => (sharing.includes(each.name) ? { ...each, work: ISOLATED } : each));
+  ].map((each): Suite => {
+    const mode = modes[each.name];
+    return mode === undefined ? each : { ...each, work: { kind: 'mocha', files: [], mode, isShort: true } };
+  });
   const outcomes: readonly Outcome[] = await runSuites(suites, new Set(passedBefore), {
     setUp: ([program]) => step(program),
     start: async ({ name }) => {
