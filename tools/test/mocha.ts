@@ -85,9 +85,6 @@ const V8_FLAGS = [
 ];
 const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
-/** The stock hosts of one file need a whole processor, but not from their start, when the pool looks for room. */
-const FILES_PER_PROCESSOR = { isolated: 4, other: 1 };
-
 type Result = Required<WorkResult>;
 
 /** `options.cwd` is the root of the checkout. A run without any test, or with a skipped one, is a failure. */
@@ -102,7 +99,6 @@ export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Po
     return { ended: Promise.resolve(failedWith('the tests cannot be compiled', compiled)) };
   const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
   const session = { ...run, compiled, directory: makeDirectory(), options: { ...options, env } };
-  const perProcessor = FILES_PER_PROCESSOR[run.mode === 'isolated' ? 'isolated' : 'other'];
   const batches = isSideBySide(run.mode) ? run.files.map((file) => [file]) : [run.files];
   const results: Promise<Result>[] = [];
   for (const [place, files] of batches.entries()) {
@@ -111,7 +107,7 @@ export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Po
       runBatch(session, files, join(session.directory, String(place))).catch((error: unknown) =>
         failedWith('the runner failed', toError(error)),
       );
-    results.push((await pool.start(job, perProcessor)).ended);
+    results.push((await pool.start(job, filesPerProcessor(run))).ended);
   }
   const ended = Promise.all(results).finally(() => {
     compiled.remove();
@@ -125,6 +121,15 @@ interface Session extends MochaRun {
   /** For the files of this run. */
   readonly directory: string;
   readonly options: LaunchOptions;
+}
+
+/**
+ * The pool sees only the present load, and a long file may need much more later: a PostgreSQL lab over half a processor,
+ * and three stock hosts a whole one.
+ */
+function filesPerProcessor({ mode, isShort }: MochaRun): number {
+  if (mode !== 'isolated') return 1;
+  return isShort ? 4 : 1.5;
 }
 
 function makeDirectory(): string {
