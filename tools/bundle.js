@@ -1,4 +1,4 @@
-// Bundles the live page, and the programs into a few files. Node takes about 1 ms to load a module and a monitor has a thousand, but a
+// Bundles the live page and the programs. Node takes about 1 ms to load a module and a monitor has a thousand, but a
 // restarted monitor must be back before its lease expires. The result needs no node_modules, and is what the packages
 // contain.
 
