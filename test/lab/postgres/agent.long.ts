@@ -329,6 +329,13 @@ describe('the agent', () => {
     );
   });
 
+  it('ends its suspension of a primary when it confirms a fence, because the monitor then forgets it', async () => {
+    const master = await groupOf().startMaster();
+    for (const kind of ['fence', 'suspend', 'fence'] as const) expect(await master.send({ kind })).to.deep.equal(DONE);
+    await master.answers();
+    expect(await master.write('fenced')).to.equal(false);
+  });
+
   it('fences clients that use the role of the group, too', async () => {
     const master = await groupOf().startMaster();
     await master.files.sql(`create database ${APP}`);

@@ -199,6 +199,8 @@ export class Agent {
     switch (command.kind) {
       case 'fence':
         await writes.fence();
+        // A slow fence may have succeeded after the monitor had escalated. Nobody else would end that suspension.
+        postmaster.endSuspension();
         if (postmaster.running() === null) return this.#status('none');
         return void this.#watchdog.publishFlags().catch(() => undefined);
       case 'suspend':

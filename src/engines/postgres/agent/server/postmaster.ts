@@ -71,6 +71,8 @@ export class Postmaster {
   /** Why the last start failed; null after a successful one. */
   failure: string | null = null;
   readonly #options: PostmasterOptions;
+  /** Whether this agent has suspended the server, and has not woken it since. */
+  #hasSuspended = false;
   #state: State = { kind: 'down', startAtMs: 0, isWanted: true };
   /** How many start commands have not returned yet. */
   #launches = 0;
@@ -180,12 +182,14 @@ export class Postmaster {
 
   /** Resolves when no process of the server is left. */
   kill(): Promise<void> {
+    this.#hasSuspended = false;
     const { dataDir, timers } = this.#options.site;
     return killAll(dataDir, SERVER_PROGRAMS, timers);
   }
 
   /** The postmaster comes first, so that it starts no further process. */
   suspend(): void {
+    this.#hasSuspended = true;
     signal(this.running()?.pid ?? 0, 'SIGSTOP');
     for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGSTOP');
   }
@@ -194,7 +198,13 @@ export class Postmaster {
     return isInState(this.running()?.pid ?? 0, 'stopped');
   }
 
+  /** Like `wake`, but leaves a server alone that another program has stopped. */
+  endSuspension(): void {
+    if (this.#hasSuspended) this.wake();
+  }
+
   wake(): void {
+    this.#hasSuspended = false;
     for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGCONT');
   }
 
