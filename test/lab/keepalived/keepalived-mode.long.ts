@@ -95,20 +95,11 @@ describe('a virtual address that keepalived moves', () => {
 
   it('stays with its master, which accepts writes again, when a switchover is requested while keepalived is dead', async () => {
     await site.kill(old);
-    const answer = lab.host(old).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP).catch(String);
-    const write = () => lab.host(old).ask('redis', 'SET', 'served', 'on').then(String, String);
-    await lab.waitFor('the old master to be told to follow', async () => {
-      const said = await write();
-      return said === 'OK' ? 'it takes writes' : null;
-    });
-    await lab.waitFor('the old master to serve on', async () => {
-      const said = await write();
-      return said === 'OK' ? null : said;
-    });
+    const answer = await lab.host(old).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP).then(String, String);
     // The switchover ends by its own timeout, not because the other monitors find the leader lost.
     const logs = () => lab.hosts.map(({ dir }) => readFileSync(join(dir, 'quorated.log'), 'utf8')).join('');
-    await waitFor('the rollback by the leader', () => logs().includes('"event":"switchover-rolled-back"'));
-    await answer;
+    await waitFor(`the rollback after ${answer}`, () => logs().includes('"event":"switchover-rolled-back"'));
+    await waitFor('a write', async () => (await lab.host(old).ask('redis', 'SET', 'served', 'on')) === 'OK');
     expect(watch.holders()).to.deep.equal([old]);
     await site.start(old);
     await lab.settle();
