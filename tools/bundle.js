@@ -91,7 +91,7 @@ const services = [
   'main/quorate-container.js',
 ];
 // The order of the entry points decides the names of the shared files, which must be the same in every build.
-const programs = [...services, ...[...largeCommands].sort()];
+const programs = [...services, ...[...largeCommands].toSorted((a, b) => a.localeCompare(b))];
 const { metafile } = await bundle({
   ...COMMON,
   // The output is flat, because esbuild writes the paths of external files relative to the output directory.
