@@ -3,7 +3,10 @@
 
 import { errorMessage, EXIT } from '../../../src/platform/errors.js';
 import { Ledger } from '../checkers/acknowledged-writes.js';
+import { RevisionLedger, type ChangeOutcome } from '../checkers/revisions.js';
+import type { SeededRandom } from '../model/seeded-random.js';
 import { Violation } from '../model/violation.js';
+import type { CommandResult } from './cluster.js';
 import { PORT, SimulatedSite } from './site.js';
 
 export interface OperationsResult {
@@ -22,15 +25,34 @@ const CACHE_PORT = 6380;
 const WRITE_EVERY_MS = 50;
 
 /** Each returns the words of a command. `host` is an address that the seed has chosen. */
-const COMMANDS: readonly ((host: string, site: SimulatedSite) => string)[] = [
+const COMMANDS: readonly ((host: string) => string)[] = [
   (host) => `switchover ${host} --group telemetry`,
   () => 'pause --for 20s --reason maintenance',
   () => 'resume',
-  (_, { cluster }) => `config set down_after ${cluster.random.between(3, 8)}s --group telemetry`,
-  (_, { cluster }) => `config set lease ${cluster.random.between(3, 8)}s --group telemetry`,
   () => 'rotate secret',
   (host) => `drain ${host}`,
   (host) => `undrain ${host}`,
+];
+
+/** With `--force`, the last two may stop writes, but never allow two masters. */
+const SETTINGS: Readonly<Record<string, readonly string[]>> = {
+  down_after: ['3s', '5s', '8s', 'invalid'],
+  lease: ['3s', '5s', '8s'],
+  replica_timeout: ['6s', '10s'],
+  parallel_syncs: ['1', '2'],
+  quorum: ['2', '3', '3 --force'],
+  min_healthy_replicas: ['1', '2', '2 --force'],
+};
+
+/** Each returns the words of a command that changes the cluster configuration. */
+const CHANGES: readonly ((random: SeededRandom, site: SimulatedSite) => string)[] = [
+  ...Object.entries(SETTINGS).map(
+    ([key, values]) =>
+      (random: SeededRandom) =>
+        `config set ${key} ${random.pick(values)} --group ${random.pick(['telemetry', 'telemetry', 'cache'])}`,
+  ),
+  (random) => `config unset ${random.pick(Object.keys(SETTINGS))} --group telemetry`,
+  (random) => `config rollback ${random.between(1, 6)}`,
   (_, site) => `add group cache --servers ${HOSTS.map((n) => site.server(n, CACHE_PORT).id).join(',')}`,
   () => 'remove group cache',
 ];
@@ -81,9 +103,15 @@ function refuseExcuse(excuse: string): never {
   throw new Violation('acknowledged-writes', `whole monitors have no excuse ${excuse}`);
 }
 
+function outcomeOf({ code, stdout, stderr }: CommandResult): ChangeOutcome {
+  if (code === EXIT.ok) return stdout.includes('Nothing to change') ? 'not stored' : 'stored';
+  return stderr.includes('E_TIMEOUT') ? 'unknown' : 'not stored';
+}
+
 class OperationsRun {
   readonly counts = { commands: 0, succeeded: 0, faults: 0 };
   readonly #site: SimulatedSite;
+  readonly #revisions = new RevisionLedger();
 
   constructor(site: SimulatedSite) {
     this.#site = site;
@@ -94,7 +122,11 @@ class OperationsRun {
     site.startServers(HOSTS, CACHE_PORT);
     await site.form();
     const ledgers = [PORT, CACHE_PORT].map((port) => this.#keepWriting(port));
-    await Promise.all([this.#issueCommands(), this.#issueCommands(), this.#injectFaults()]);
+    const operators = ['ann', 'bob'].flatMap((name) => [
+      this.#operate((n) => this.#command(n)),
+      this.#operate((n, step) => this.#change(n, `${name}-${step}`)),
+    ]);
+    await Promise.all([...operators, this.#injectFaults()]);
     await this.#recover();
     for (const checkMaster of ledgers) checkMaster();
   }
@@ -117,17 +149,30 @@ class OperationsRun {
     return () => group.filter(({ isWritable }) => isWritable).forEach((master) => ledger.check(master));
   }
 
-  /** One operator, who waits for each command. A refusal is no violation. */
-  async #issueCommands(): Promise<void> {
-    const site = this.#site;
-    const { clock, random } = site.cluster;
+  /** One operator, who waits for each command, and gives the next on a random host. A refusal is no violation. */
+  async #operate(act: (n: number, step: number) => Promise<CommandResult>): Promise<void> {
+    const { clock, random } = this.#site.cluster;
     for (let step = 0; step < STEPS; step++) {
       await clock.sleep(random.roll(8000));
-      const command = random.pick(COMMANDS)(site.address(random.pick(HOSTS)), site);
-      const code = await this.#ts(random.pick(HOSTS), command);
+      const { code } = await act(random.pick(HOSTS), step);
       this.counts.commands += 1;
       if (code === EXIT.ok) this.counts.succeeded += 1;
     }
+  }
+
+  #command(n: number): Promise<CommandResult> {
+    const { random } = this.#site.cluster;
+    return this.#ts(n, random.pick(COMMANDS)(this.#site.address(random.pick(HOSTS))));
+  }
+
+  async #change(n: number, reason: string): Promise<CommandResult> {
+    const site = this.#site;
+    const { random } = site.cluster;
+    const result = await this.#ts(n, `${random.pick(CHANGES)(random, site)} --reason ${reason}`);
+    this.#revisions.record(reason, outcomeOf(result));
+    const shown = await site.configuration(random.pick(HOSTS)).catch(() => null);
+    if (shown !== null) this.#revisions.observe(shown);
+    return result;
   }
 
   async #injectFaults(): Promise<void> {
@@ -148,26 +193,27 @@ class OperationsRun {
   async #recover(): Promise<void> {
     const site = this.#site;
     const insist = (n: number, command: string) =>
-      site.waitFor(`the success of ts ${command}`, async () => (await this.#ts(n, command)) === EXIT.ok);
+      site.waitFor(`the success of ts ${command}`, async () => (await this.#ts(n, command)).code === EXIT.ok);
     await insist(1, 'resume');
     for (const n of HOSTS) await insist(n, `undrain ${site.address(n)}`);
     await insist(1, 'rotate secret');
     const { revision, configuration } = await site.configuration(1);
     for (const { name } of configuration.groups) await site.settle(HOSTS, name);
-    for (const n of HOSTS)
+    for (const n of HOSTS) {
       await site.waitFor(
         `revision ${revision} on host ${n}`,
         async () => (await site.configuration(n)).revision === revision,
       );
+      this.#revisions.check(await site.configuration(n));
+    }
   }
 
-  /** @returns the exit code */
-  async #ts(n: number, command: string): Promise<number> {
+  async #ts(n: number, command: string): Promise<CommandResult> {
     const { cluster } = this.#site;
     cluster.note(n, `ts ${command}`);
     const { code, stdout, stderr } = await cluster.ts(n, command.split(' '));
     cluster.note(n, `ts ${command} exits with ${code}`, { output: stdout + stderr });
     if (code === EXIT.bug || stderr.includes('E_INTERNAL')) throw new Violation('no-internal-error', stderr);
-    return code;
+    return { code, stdout, stderr };
   }
 }
