@@ -27,13 +27,14 @@ export class History {
   }
 
   /**
-   * The names of the suites whose last run at `commit`, a full hash, passed. A result at the present commit takes
-   * precedence, so that a run can be resumed repeatedly after a fix.
+   * The names of the suites whose last run at `commit`, a full hash, passed. Results at the commits since then take
+   * precedence, so that a run can be resumed after each fix.
    */
   passedAt(commit: string): ReadonlySet<string> {
     const text = existsSync(this.#resultsFile) ? readFileSync(this.#resultsFile, 'utf8') : '';
     const lines = text.split('\n').map((line) => line.split('\t'));
-    const relevant = [commit, this.commit].flatMap((wanted) => lines.filter(([hash]) => hash === wanted));
+    const since = this.#git('rev-list', '--reverse', `${commit}..HEAD`)?.split('\n') ?? [];
+    const relevant = [commit, ...since].flatMap((wanted) => lines.filter(([hash]) => hash === wanted));
     const results = new Map(relevant.map(([, suite = '', result]) => [suite, result]));
     return new Set([...results].filter(([, result]) => result === 'passed').map(([suite]) => suite));
   }

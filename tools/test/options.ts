@@ -44,7 +44,7 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
     .argument('[suites...]', 'run only these suites, or these files and directories below test/')
     .addOption(new Option('--stage <stage>').choices(STAGES).makeOptionMandatory().hideHelp())
     .option('--list', 'list the suites instead of running them')
-    .option('--resume [commit]', 'skip the suites that have passed at this commit (default: HEAD)')
+    .option('--resume [commit]', 'skip the suites that have passed at this commit or since (default: HEAD)')
     .option('-g, --grep <pattern>', 'run only the tests whose titles match, and record nothing', checkPattern)
     .option('--strict', 'fail if a suite is not run (default for named suites, and with CI=true except in test:all)')
     .configureOutput({ writeOut: write, writeErr: write })

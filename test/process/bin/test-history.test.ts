@@ -34,10 +34,12 @@ describe('the history of test runs', () => {
     expect([...new History(root).passedAt(second)]).to.deep.equal([]);
   });
 
-  it('prefers the results at HEAD to those at an earlier commit', () => {
-    record(passed('unit'), passed('lint'), failed('lab'));
+  it('prefers the results at later commits to those at an earlier one', () => {
+    record(passed('unit'), failed('lint'), failed('lab'));
     commit();
-    record(passed('lab'), failed('lint'));
+    record(passed('lab'), passed('lint'));
+    commit();
+    record(failed('lint'));
     expect([...new History(root).passedAt(first)]).to.have.members(['unit', 'lab']);
   });
 
