@@ -27,13 +27,15 @@ export async function startEngine(): Promise<Engine> {
   closeSync(log);
   const ended = once(engine, 'exit');
   // All containers exit with the first process of their namespace, which exits with `unshare`.
-  const kill = () => engine.kill('SIGKILL');
-  process.once('exit', kill);
-  const close = async () => {
-    kill();
-    await ended;
-    process.off('exit', kill);
+  const remove = () => {
+    engine.kill('SIGKILL');
     rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+  };
+  process.once('exit', remove);
+  const close = async () => {
+    process.off('exit', remove);
+    remove();
+    await ended;
   };
   try {
     await waitFor('the engine', () => existsSync(join(dir, 'docker.sock')), RUN_TIMEOUT_MS);
