@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { hasFreshReport, successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
+import { hasFreshReport, sourceFor, successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
 import { E, Lab, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
@@ -158,6 +158,16 @@ describe('an asynchronous failover beside a replica of priority 0 that is ahead'
     for (let n = 0; n < 30 && hasFreshReport(lab.state, S(7)); n++) lab.see(6, reportOf('replica')).pass(10);
     expect([hasFreshReport(lab.state, S(7)), lab.leadership]).to.deep.equal([false, 'campaigning']);
     expect(promotions(lab)[0]).to.include({ server: S(6), source: S(7) });
+  });
+
+  it('fetches from a replica that answers, although a late one is further ahead', () => {
+    const groupState = groupStateOf({ order: [5, 6, 7, 8].map(S) });
+    const lab = Lab.healthy({ record: recordOf({ groupState }) }).see(8, reportOf('replica', { position: at(1300) }));
+    const answering = reportOf('replica', { position: at(1200) });
+    expect(sourceFor(lab.see(7, answering).state, S(6))).to.equal(S(8));
+    for (let n = 0; n < 300 && hasFreshReport(lab.state, S(8)); n++)
+      lab.pass(10).see(6, reportOf('replica')).see(7, answering);
+    expect([lab.state.serverHealth.get(S(8))?.isDown, sourceFor(lab.state, S(6))]).to.deep.equal([false, S(7)]);
   });
 
   it('reports no loss if the successor has fetched its writes', () => {
