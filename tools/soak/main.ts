@@ -3,7 +3,7 @@
 import { loadavg } from 'node:os';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 import type { Lab } from '../../test/kit/lab/lab.js';
-import { quoratedProgram } from '../../test/kit/lab/hosts/monitor-program.js';
+import { quoratedProgram, SHORT_TIMES } from '../../test/kit/lab/hosts/monitor-program.js';
 import { openLab } from '../../test/kit/lab/open-lab.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { reportText, violationsOf } from '../../test/kit/lab/writes/set-report.js';
@@ -27,7 +27,7 @@ async function main(options: SoakOptions): Promise<number> {
   }
   say(`soak: ${options.minutes} minutes, seed ${options.seed}`);
   if (options.engine === 'postgres') return (options.hasRestores ? soakRestores : soakPostgres)(options);
-  const lab = await openLab({ program: quoratedProgram() });
+  const lab = await openLab({ program: quoratedProgram(SHORT_TIMES) });
   try {
     return await soak(lab, options);
   } finally {

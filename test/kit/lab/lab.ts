@@ -159,7 +159,7 @@ export class Lab {
   async waitFor(
     what: string,
     missing: () => Promise<string | null> | string | null,
-    timeoutMs = 20_000,
+    timeoutMs = 30_000,
   ): Promise<void> {
     await waitUntil({ what, timeoutMs, timers, missing, everyMs: 20 });
   }
@@ -196,7 +196,7 @@ export class Lab {
   async waitForAcknowledged(
     client: string,
     { by, sinceMs = 0 }: { by?: number; sinceMs?: number } = {},
-    timeoutMs = 20_000,
+    timeoutMs = 30_000,
   ) {
     const isWanted = ({ outcome, endedMs, server }: Write) =>
       outcome === 'acknowledged' && endedMs > sinceMs && (by === undefined || server === this.serverName(by));
@@ -209,7 +209,7 @@ export class Lab {
   }
 
   /** Waits until a server other than that of host `former` has acknowledged a write of the client `following`. */
-  async waitForSuccessor(former: number, { sinceMs = 0, timeoutMs = 20_000 } = {}): Promise<void> {
+  async waitForSuccessor(former: number, { sinceMs = 0, timeoutMs = 30_000 } = {}): Promise<void> {
     const isWanted = ({ outcome, endedMs, server }: Write) =>
       outcome === 'acknowledged' && endedMs > sinceMs && server !== this.serverName(former);
     const missing = () => (this.writes('following').some(isWanted) ? null : 'there is none');

@@ -15,7 +15,6 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { isAnnouncement, isClaim, wrongFrames } from '../../kit/lab/watch/frames.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
-import { DEFAULT_TIMES } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { openLab } from '../../kit/lab/open-lab.js';
@@ -27,7 +26,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   let old: number;
 
   before(async () => {
-    lab = await openLab({ program: bothFamiliesProgram(DEFAULT_TIMES) });
+    lab = await openLab({ program: bothFamiliesProgram() });
   });
 
   beforeEach(async () => {

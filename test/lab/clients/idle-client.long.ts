@@ -34,7 +34,7 @@ describe('a client that is idle and connected through a virtual address', () => 
 
   it('is not disturbed while nothing moves', async () => {
     client = await IdleClient.start(lab, BOTH_ADDRESSES[0] ?? '');
-    const untilMs = sharedNowMs() + 2500;
+    const untilMs = sharedNowMs() + 10_000;
     await lab.waitFor('two leases to pass', () => (sharedNowMs() < untilMs ? 'not yet' : null));
     expect(client.notes().map(({ what }) => what)).to.deep.equal(['silent']);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { DEFAULT_TIMES, quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { useLab } from '../../kit/lab/use-lab.js';
@@ -38,7 +38,7 @@ const OBSERVE_MS = 7000;
 
 describe('a busy master', () => {
   let lab: Lab;
-  const program = quoratedProgram({ ...DEFAULT_TIMES, reboot_after: '10m' });
+  const program = quoratedProgram({ reboot_after: '10m' });
   useLab({ program: { ...program, redisLines: [...program.redisLines, ...LINES] } }, (opened) => (lab = opened));
 
   it('is named as busy, is replaced once, and rejoins with its data', async () => {

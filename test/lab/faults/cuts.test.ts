@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between, oneWay } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { DEFAULT_TIMES, quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
@@ -13,7 +13,7 @@ describe('a master without a majority', () => {
   let lab: Lab;
   let master: LabHost;
 
-  useLabWithClients({ program: quoratedProgram(DEFAULT_TIMES) }, (opened, first) => ([lab, master] = [opened, first]));
+  useLabWithClients({ program: quoratedProgram() }, (opened, first) => ([lab, master] = [opened, first]));
 
   const replicas = () => lab.hosts.filter((host) => host !== master).map(({ number }) => number);
 

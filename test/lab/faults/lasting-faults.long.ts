@@ -15,15 +15,16 @@ describe('a group with a lasting fault', () => {
     const old = (await lab.master()).number;
     await startBothClients(lab, old);
     await lose(old);
-    await lab.waitForSuccessor(old, { timeoutMs: 15_000 });
+    await lab.waitForSuccessor(old, { timeoutMs: 45_000 });
     await expectRecovery(lab);
   }
 
   it('refuses no write while only the disk of the master’s monitor is slow', async () => {
     const { number } = await lab.master();
     await startBothClients(lab, number);
-    slowDisk(lab, number, 1000);
-    await pause(timers, 6000);
+    // Each write to the disk takes as long as a lease.
+    slowDisk(lab, number, 5000);
+    await pause(timers, 15_000);
     const refused = lab.writes().filter(({ outcome }) => outcome !== 'acknowledged');
     expect(refused).to.deep.equal([]);
     expect((await lab.master()).number).to.equal(number);

@@ -4,7 +4,7 @@ import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
-import { DEFAULT_TIMES, quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
 import { expectRecovery, expectSound, useLabWithClients } from '../../kit/lab/use-lab.js';
 
 describe('processes that hang or exit', () => {
@@ -12,7 +12,7 @@ describe('processes that hang or exit', () => {
   let master: LabHost;
 
   useLabWithClients(
-    { program: quoratedProgram({ ...DEFAULT_TIMES, replica_timeout: '3s' }) },
+    { program: quoratedProgram({ replica_timeout: '3s' }) },
     (opened, first) => ([lab, master] = [opened, first]),
   );
 

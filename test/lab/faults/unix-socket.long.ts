@@ -8,7 +8,7 @@ import { waitFor } from '../../kit/wait-for.js';
 
 describe('a client on the Unix socket of a master whose monitor hangs', () => {
   let lab: Lab;
-  const program = quoratedProgram({ down_after: '5s', lease: '5s', replica_timeout: '10s' });
+  const program = quoratedProgram({ replica_timeout: '10s' });
   useLab(
     { program: { ...program, redisLines: [...program.redisLines, 'unixsocket local.sock'] } },
     (opened) => (lab = opened),

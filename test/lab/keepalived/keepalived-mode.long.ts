@@ -12,7 +12,7 @@ import {
 import { between } from '../../kit/lab/hosts/cut.js';
 import { openKeepalivedLab, type KeepalivedLab } from '../../kit/lab/addresses/keepalived-lab.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { DEFAULT_TIMES, LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
+import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { leaseEndOf } from '../../kit/lab/writes/lease-end.js';
@@ -25,7 +25,7 @@ describe('a virtual address that keepalived moves', () => {
   let old: number;
 
   before(async () => {
-    site = await openKeepalivedLab(DEFAULT_TIMES);
+    site = await openKeepalivedLab();
     lab = site.lab;
   });
 

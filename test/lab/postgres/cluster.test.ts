@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import { DEFAULT_TIMES } from '../../kit/lab/hosts/monitor-program.js';
 import {
   warningsOn,
   succeedOn,
@@ -18,7 +17,6 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
   let plan = '';
   usePostgresLab(
     {
-      group: DEFAULT_TIMES,
       prepare: async ([first]) => {
         if (first !== undefined) plan = await warningsOn(first);
       },

@@ -5,7 +5,6 @@ import { locationSince, readerOf } from '../../../src/engines/postgres/sql/facts
 import { historyName, offsetOf, segmentName } from '../../../src/engines/postgres/sql/timeline.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { DEFAULT_TIMES } from '../../kit/lab/hosts/monitor-program.js';
 import { signalOne } from '../../kit/lab/postgres/faults.js';
 import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
@@ -13,7 +12,7 @@ import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 describe('the end of the WAL', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
-  usePostgresLab({ group: DEFAULT_TIMES }, (opened, found) => ([lab, master] = [opened, found]));
+  usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
 
   const valueOf = async ({ server }: PostgresLabHost, query: string): Promise<string> =>
     Object.values((await server.sql(query))[0] ?? {})[0] ?? '';

@@ -35,12 +35,12 @@ describe('a pair of shared volumes with the engine command', () => {
       const reinit = [
         'sh',
         '-c',
-        `sleep 2.2 && rm ${volumes.path(n, 'stray')} && exec "$@"`,
+        `sleep 5.2 && rm ${volumes.path(n, 'stray')} && exec "$@"`,
         'reinit',
         ...(command['follow'] ?? []),
       ];
       const follow = ['sh', '-c', `[ ! -e ${slow()} ] || sleep 0.6; exec "$@"`, 'follow', ...(command['follow'] ?? [])];
-      const programs = { ...command, check, follow, reinit, promote: [promoter(n), ...words], timeout: '2s' };
+      const programs = { ...command, check, follow, reinit, promote: [promoter(n), ...words], timeout: '5s' };
       return [{ ...volumes.group, virtual_addresses: [], command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
@@ -97,7 +97,7 @@ describe('a pair of shared volumes with the engine command', () => {
   });
 
   for (const [what, line, said] of [
-    ['hangs', 'sleep 60', /timed out after 2000 ms/],
+    ['hangs', 'sleep 60', /timed out after 5000 ms/],
     ['prints nonsense', 'echo fine; exit', /its check prints "fine"/],
   ] as const) {
     it(`reports it and changes nothing when a check ${what} @long`, async () => {

@@ -25,8 +25,7 @@ describe('demo cluster', () => {
       group: 'telemetry',
       addresses: ADDRESSES,
       dir,
-      // Sentinel pings once a second. With a timeout that short, it may find a new master down, and fail over again.
-      downAfterMs: 2000,
+      downAfterMs: 5000,
       redisLines,
       monitor: redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path }) }),
       timers,

@@ -13,6 +13,7 @@ import { between } from '../../../test/kit/lab/hosts/cut.js';
 import { IdleClient } from '../../../test/kit/lab/clients/idle-client.js';
 import { openLab } from '../../../test/kit/lab/open-lab.js';
 import type { Lab } from '../../../test/kit/lab/lab.js';
+import { SHORT_TIMES } from '../../../test/kit/lab/hosts/monitor-program.js';
 import { labObstacle } from '../../../test/kit/lab/hosts/permission.js';
 import { AddressWatch, type Answer } from '../../../test/kit/lab/watch/watch.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
@@ -54,7 +55,7 @@ async function measureFaults(): Promise<number> {
 
 async function measureQuorate(): Promise<readonly RunResult[]> {
   const faults = ADDRESS_FAULTS.filter(({ name }) => options.only.length === 0 || options.only.includes(name));
-  const lab = await openLab({ program: bothFamiliesProgram() });
+  const lab = await openLab({ program: bothFamiliesProgram(SHORT_TIMES) });
   try {
     const results: RunResult[] = [];
     for (let run = 0; run < options.runs; run++) {

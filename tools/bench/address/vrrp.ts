@@ -8,6 +8,7 @@ import { sharedNowMs } from '../../../test/kit/lab/clients/client-plan.js';
 import { openKeepalivedLab, type KeepalivedLab } from '../../../test/kit/lab/addresses/keepalived-lab.js';
 import type { Lab } from '../../../test/kit/lab/lab.js';
 import { documentOf } from '../../../test/kit/lab/settling.js';
+import { SHORT_TIMES } from '../../../test/kit/lab/hosts/monitor-program.js';
 import { runTool } from '../../../test/kit/lab/hosts/system-tool.js';
 import { VIRTUAL_ADDRESS, type AddressWatch } from '../../../test/kit/lab/watch/watch.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
@@ -29,7 +30,7 @@ const HOLD_MS = 2000;
 /** Injects the faults and prints a table. @returns the exit code: 1 if two hosts held the address at the same time */
 export async function measureVrrp({ runs, only }: { runs: number; only: readonly string[] }): Promise<number> {
   const faults = ADDRESS_FAULTS.filter(({ name }) => only.length === 0 || only.includes(name));
-  const site = await openKeepalivedLab();
+  const site = await openKeepalivedLab(SHORT_TIMES);
   const results: VrrpRun[] = [];
   try {
     for (let run = 0; run < runs; run++) {

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import {
   quoratedProgram,
+  SHORT_TIMES,
   redisSentinelProgram,
   type MonitorProgram,
 } from '../../../test/kit/lab/hosts/monitor-program.js';
@@ -37,7 +38,7 @@ interface Contestant {
 const CONTESTANTS: readonly Contestant[] = [
   {
     name: 'quorate',
-    program: () => quoratedProgram(),
+    program: () => quoratedProgram(SHORT_TIMES),
     maxRunsOf: ({ maxRuns }) => maxRuns,
     maxHoldMs: 20_000,
   },

@@ -25,14 +25,14 @@ export interface MonitorProgram {
 /** Extra keys for the group in quorate.yaml. */
 export type GroupSettings = Readonly<Record<string, unknown>>;
 
-/** With the lab's own times of one second, a stall of the machine causes a fence or a failover. */
-export const DEFAULT_TIMES: GroupSettings = { down_after: '5s', lease: '5s' };
+/** For benchmarks and the soak test. With these, a stall of the machine causes a fence or a failover. */
+export const SHORT_TIMES: GroupSettings = { down_after: '1s', lease: '1s' };
 
-/** The servers start fenced. */
+/** The servers start fenced, and the times are the product's defaults. */
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   const settings = {
     monitor: { password: PASSWORD, secret_file: 'secret' },
-    group: { lease: '1s', ...group },
+    group: { down_after: '5s', ...group },
   };
   const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
   return {

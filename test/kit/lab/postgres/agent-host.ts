@@ -137,11 +137,13 @@ export class AgentHost implements ContractServer {
   /** Waits until a probe finds the server with its data, and linked if it follows a master. */
   async answers(): Promise<void> {
     const server = this.attach();
-    await waitFor(`${this.id} to answer`, async () => {
+    const isAnswering = async (): Promise<boolean> => {
       const result = await server.probe(1000);
       if (result.kind === 'answered' && result.hasData && result.upstream?.isLinked !== false) return true;
       throw new Error(JSON.stringify(result));
-    }).finally(() => void server.close());
+    };
+    // The server may have to be cloned first.
+    await waitFor(`${this.id} to answer`, isAnswering, 90_000).finally(() => void server.close());
   }
 
   /** Waits until the agent has nothing left to prepare. */

@@ -60,7 +60,7 @@ export function writeConfig(
     group: LAB_GROUP,
     servers: addresses,
     monitors: addresses,
-    downAfterMs: 1000,
+    downAfterMs: 5000,
   });
   chmodSync(join(dir, 'quorate.yaml'), 0o600);
   return launch;

@@ -36,9 +36,9 @@ describe('the fence of Redis', () => {
   it('does not report a server as silent because this process was paused', async () => {
     const quorate = attach((await freshRedis()).id);
     await quorate.probe(TIMEOUT_MS);
-    const fenced = quorate.fence({ timeoutMs: 1500 });
+    const fenced = quorate.fence({ timeoutMs: 3000 });
     await new Promise(setImmediate);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 7000);
     expect(await fenced).to.deep.include({ isDone: true });
   });
 
