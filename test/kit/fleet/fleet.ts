@@ -122,15 +122,8 @@ export class Fleet {
 
   /** Starts `ts run` for a group. */
   run(n: number, group: string, ...words: readonly string[]): Promise<ProcessHandle> {
-    return this.start(n, group, [
-      join(ROOT, 'bin/ts'),
-      'run',
-      '--config',
-      this.configFile(n),
-      '--group',
-      group,
-      ...words,
-    ]);
+    const options = ['--config', this.configFile(n), '--group', group];
+    return this.start(n, group, [join(ROOT, 'bin/ts'), 'run', ...options, ...words]);
   }
 
   log(n: number, name: string): string {
@@ -162,17 +155,12 @@ export class Fleet {
       const asked = fetch(`http://${this.address(n)}:8379${path}`, { signal: AbortSignal.timeout(5000) });
       return asked.then(async (answer) => `${await answer.text()} ${answer.status}`).catch(() => ' 000');
     }
-    return (
-      await this.exec(n, [
-        'curl',
-        '-sm5',
-        '--noproxy',
-        '*',
-        '-w',
-        ' %{http_code}',
-        `http://${this.address(n)}:8379${path}`,
-      ])
-    ).said;
+    return await this.curl(n, '-m5', '-w', ' %{http_code}', `http://${this.address(n)}:8379${path}`);
+  }
+
+  /** What curl prints on a host. */
+  async curl(n: number, ...args: readonly string[]): Promise<string> {
+    return (await this.exec(n, ['curl', '-s', '--noproxy', '*', ...args])).said;
   }
 
   async group(n: number, name: string): Promise<GroupDocument> {

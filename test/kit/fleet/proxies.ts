@@ -32,15 +32,8 @@ export class Proxies {
 
   /** In master-worker mode, as Debian's unit does. */
   async start(n: number): Promise<void> {
-    const command = [
-      findProgram({ name: 'haproxy', path: TOOL_PATH }),
-      '-W',
-      '-db',
-      '-p',
-      'haproxy.pid',
-      '-f',
-      'haproxy.cfg',
-    ];
+    const haproxy = findProgram({ name: 'haproxy', path: TOOL_PATH });
+    const command = [haproxy, '-W', '-db', '-p', 'haproxy.pid', '-f', 'haproxy.cfg'];
     await this.#configure(n, 200, async () => this.#processes.set(n, await this.#fleet.start(n, 'haproxy', command)));
   }
 
@@ -57,8 +50,8 @@ export class Proxies {
   }
 
   /** What a client gets, such as `host 1, version 3`; empty if there is no response. */
-  async get(address = PROXY_ADDRESS): Promise<string> {
-    return (await this.#fleet.exec(CLIENT_HOST, ['curl', '-sm3', '--noproxy', '*', `http://${address}/`])).said;
+  get(address = PROXY_ADDRESS): Promise<string> {
+    return this.#fleet.curl(CLIENT_HOST, '-m3', `http://${address}/`);
   }
 
   /** The caller stops it. */

@@ -59,7 +59,7 @@ export class RabbitCluster {
     const login = ['-u', `${RABBIT_LOGIN.user}:${RABBIT_LOGIN.password}`];
     const data = body === undefined ? [] : ['-H', 'content-type: application/json', '-d', JSON.stringify(body)];
     const url = `http://${this.#fleet.address(n)}:15672/api/${path}`;
-    return (await this.#fleet.exec(n, ['curl', '-sm20', '--noproxy', '*', '-X', method, ...login, ...data, url])).said;
+    return await this.#fleet.curl(n, '-m20', '-X', method, ...login, ...data, url);
   }
 
   /** Declares a queue whose leader is on node `n`. */

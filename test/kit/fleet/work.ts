@@ -1,9 +1,9 @@
 // The file to which a group's leaders append their work (`worker.mjs`), in the order in which it was done.
 
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitFor } from '../wait-for.js';
 import type { Fleet } from './fleet.js';
+import { completeLines } from '../complete-lines.js';
 
 /** One line of the file. */
 export interface Piece {
@@ -29,8 +29,7 @@ export class Work {
   }
 
   pieces(): readonly Piece[] {
-    const lines = existsSync(this.file) ? readFileSync(this.file, 'utf8').split('\n').slice(0, -1) : [];
-    return lines.map((line) => {
+    return completeLines(this.file).map((line) => {
       const [host = '', token, pid, atUnixMs] = line.split(' ');
       return { host, token: Number(token), pid: Number(pid), atUnixMs: Number(atUnixMs) };
     });

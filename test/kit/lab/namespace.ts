@@ -21,20 +21,8 @@ export class Wire {
       await run('ip', ['netns', 'add', name]);
       await run('ip', ['-n', name, 'link', 'set', 'lo', 'up']);
     }
-    await run('ip', [
-      '-n',
-      this.near,
-      'link',
-      'add',
-      'wire',
-      'type',
-      'veth',
-      'peer',
-      'name',
-      'wire',
-      'netns',
-      this.far,
-    ]);
+    const pair = ['wire', 'type', 'veth', 'peer', 'name', 'wire', 'netns', this.far];
+    await run('ip', ['-n', this.near, 'link', 'add', ...pair]);
     for (const [place, name] of [this.near, this.far].entries()) {
       await run('ip', ['-n', name, 'address', 'add', `10.99.0.${place + 1}/24`, 'dev', 'wire']);
       await run('ip', ['-n', name, 'address', 'add', `fd99::${place + 1}/64`, 'dev', 'wire', 'nodad']);
@@ -69,8 +57,8 @@ export class Wire {
   }
 
   /** Returns the output; throws unless the program exits with 0. */
-  async run(host: string, command: readonly string[], userId = 0): Promise<string> {
-    const { code, output } = await this.start(host, command, userId).ended;
+  async run(host: string, command: readonly string[]): Promise<string> {
+    const { code, output } = await this.start(host, command).ended;
     if (code !== 0) throw new Error(`${command.join(' ')} on ${host}: exit ${code}: ${output}`);
     return output;
   }

@@ -8,6 +8,9 @@ import { findProgram } from '../../../tools/local-hosts/programs.js';
 import type { Lab } from './lab.js';
 import { runTool, TOOL_PATH } from './hosts/system-tool.js';
 
+/** The Redis lab or the PostgreSQL lab. */
+type AnyLab = Pick<Lab, 'network'> & { untilRepaired(undo: () => void): void };
+
 /** The extra fsync latency of a busy hard disk or a throttled volume. */
 const SLOW_FLUSH_MS = 150;
 
@@ -17,25 +20,27 @@ export function slowDisks(lab: Lab): void {
 }
 
 export function slowDisk(lab: Lab, host: number, delayMs: number): void {
+  delayFlushes(lab, [lab.host(host).monitor.pid()], delayMs);
+}
+
+/** Delays every fsync of these processes, and of those that they start later. */
+export function delayFlushes(lab: AnyLab, pids: readonly number[], delayMs: number): void {
   const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
-  const args = ['-f', '-qq', '-o', '/dev/null', ...calls, '-p', String(lab.host(host).monitor.pid())];
+  const args = ['-f', '-qq', '-o', '/dev/null', ...calls, ...pids.flatMap((pid) => ['-p', String(pid)])];
   runUntilRepaired(lab, findProgram({ name: 'strace', path: TOOL_PATH }), args);
 }
 
 /** Drops packets from other hosts to this host's server. Its monitor remains reachable. */
 export function closeServerPort(lab: Lab, host: number): void {
-  const lines = [
-    'table inet closed {',
-    '  chain input {',
-    '    type filter hook input priority 0; policy accept;',
-    `    iifname "eth0" tcp dport ${PORTS.redis} drop`,
-    '  }',
-    '}',
-    '',
-  ];
-  const inHost = ['netns', 'exec', lab.network.name(host), 'nft'];
   lab.noteLapse(host);
-  runTool('ip', [...inHost, '-f', '-'], lines.join('\n'));
+  dropIncoming(lab, host, `tcp dport ${PORTS.redis}`);
+}
+
+/** Drops the packets from other hosts that match an nftables expression. */
+export function dropIncoming(lab: AnyLab, host: number, match: string): void {
+  const inHost = [...lab.network.inside(host), 'nft'];
+  const chain = `chain input {\n type filter hook input priority 0;\n iifname "eth0" ${match} drop\n }`;
+  runTool('ip', [...inHost, '-f', '-'], `table inet closed {\n ${chain}\n}\n`);
   lab.untilRepaired(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
 }
 
@@ -71,7 +76,7 @@ export async function stopSaving(lab: Lab, host: number): Promise<void> {
   await server.ask('redis', 'BGSAVE', 'SCHEDULE');
 }
 
-function runUntilRepaired(lab: Lab, command: string, args: readonly string[]): void {
+function runUntilRepaired(lab: AnyLab, command: string, args: readonly string[]): void {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] });
   lab.untilRepaired(() => void child.kill());
 }

@@ -33,3 +33,8 @@ export function createReception(timers: Timers = systemTimers): Reception {
     entries,
   };
 }
+
+/** The values of these fields in each audit entry. */
+export function audited({ entries }: Reception, ...fields: readonly (keyof AuditEntry)[]): unknown[][] {
+  return entries.map((entry) => fields.map((field) => entry[field]));
+}

@@ -6,6 +6,7 @@ import {
   serverId,
   type GroupSnapshot,
   type MonitorSnapshot,
+  type ServerId,
   type ServerSnapshot,
   type View,
 } from '../../../sentinel/index.js';
@@ -43,6 +44,11 @@ export function sampleSnapshot(changes: Partial<GroupSnapshot> = {}): GroupSnaps
     notes: [],
     ...changes,
   };
+}
+
+/** The servers of the healthy group, with changes to one of them. */
+export function serversWith(server: ServerId, changes: Partial<ServerSnapshot>): ServerSnapshot[] {
+  return sampleSnapshot().servers.map((each) => (each.server === server ? { ...each, ...changes } : each));
 }
 
 export function sampleServer(changes: Partial<ServerSnapshot> = {}): ServerSnapshot {

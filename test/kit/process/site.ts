@@ -29,6 +29,7 @@ export class Site {
   readonly dir = mkdtempSync(join(tmpdir(), 'quorate-site-'));
   readonly #servers = new Map<number, RedisProcess>();
   readonly #monitors = new Map<number, ProcessHandle>();
+  readonly #programs: ProcessHandle[] = [];
 
   /** Hosts are 127.0.5.1, .2 and so on. A second site of the same test needs another `subnet`. */
   constructor({ hosts = 3, subnet = 5 } = {}) {
@@ -82,13 +83,14 @@ export class Site {
     const logFile = this.logFile(n);
     const launch = { name: `${program} ${n}`, command, args, cwd: this.dir, logFile };
     const handle = await startProcess({ launch, timers });
-    this.adopt(n, handle);
+    this.#monitors.set(n, handle);
     return handle;
   }
 
-  /** The process is stopped when the site is closed. */
-  adopt(n: number, handle: ProcessHandle): void {
-    this.#monitors.set(n, handle);
+  /** Starts another program, which is stopped when the site is closed. */
+  async startProgram(name: string, command: string, args: readonly string[]): Promise<void> {
+    const launch = { name, command, args, cwd: this.dir, logFile: join(this.dir, `${name}.log`) };
+    this.#programs.push(await startProcess({ launch, timers }));
   }
 
   monitor(n: number): ProcessHandle {
@@ -99,11 +101,15 @@ export class Site {
 
   /** @returns the path of the file */
   writeConfig(n: number, { monitor, ...others }: QuorateSettings = {}): string {
-    const file = join(this.dir, `quorate-${n}.yaml`);
+    const file = this.configFile(n);
     const hosts = { servers: this.addresses, monitors: this.addresses };
     const plan = { address: this.address(n), dir: this.dir, group: GROUP, ...hosts, downAfterMs: DOWN_AFTER_MS };
     writeQuorateConfig(file, plan, { monitor: { name: `m${n}`, data_dir: this.dataDir(n), ...monitor }, ...others });
     return file;
+  }
+
+  configFile(n: number): string {
+    return join(this.dir, `quorate-${n}.yaml`);
   }
 
   dataDir(n: number): string {
@@ -180,6 +186,21 @@ export class Site {
     );
   }
 
+  /**
+   * Waits until these monitors agree on a master other than the server of host `former`. Among equal replicas the first
+   * in the order is preferred, but it is passed over if it responds late, or if it has missed the master's last write.
+   * @returns its host
+   */
+  async waitForSuccessor(former: number, [first, ...others]: readonly [number, ...number[]]): Promise<number> {
+    let host = 0;
+    await this.waitFor('another master', first, ({ master, phase }) => {
+      host = this.addresses.indexOf(master?.split(':')[0] ?? '') + 1;
+      return phase === 'stable' && host !== 0 && host !== former;
+    });
+    for (const n of others) await this.waitForMaster(host, n);
+    return host;
+  }
+
   /** Waits until these monitors (by default all) have the cluster configuration, and report no problem in the group. */
   async settle(monitors: readonly number[] = this.addresses.map((_, place) => place + 1)): Promise<void> {
     await Promise.all([...this.#servers.values()].map((server) => server.revive()));
@@ -212,7 +233,7 @@ export class Site {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#monitors.values()].map((monitor) => monitor.stop(3000)));
+    await Promise.all([...this.#programs, ...this.#monitors.values()].map((each) => each.stop(3000)));
     await Promise.all([...this.#servers.values()].map((server) => server.stop()));
     const logs = [...this.#monitors.keys()].map((n) => this.log(n));
     rmSync(this.dir, { recursive: true, force: true });

@@ -22,8 +22,6 @@ export interface RedisStart {
   readonly cliArgs?: readonly string[];
   /** This directory is kept. By default a temporary one is used, and removed when the server stops. */
   readonly dir?: string;
-  /** False: do not wait until the server answers. For servers that load for a long time. */
-  readonly isAwaited?: boolean;
 }
 
 export interface RedisProcess {
@@ -47,6 +45,7 @@ export interface RedisProcess {
   /** Writes a snapshot, and throws if the server refuses. */
   save(): Promise<void>;
   cli(...args: string[]): Promise<string>;
+  waitForValue(key: string, value: string): Promise<void>;
 }
 
 const DEADLY: readonly NodeJS.Signals[] = ['SIGKILL', 'SIGTERM', 'SIGINT'];
@@ -81,6 +80,8 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
     id: serverId(host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`),
     dir,
     cli: (...words) => askRedis(start, words),
+    waitForValue: (key, value) =>
+      waitFor(`${key} on ${server.id}`, async () => (await server.cli('GET', key)) === value),
     isAlive: () => child.isAlive(),
     async kill(signal) {
       const isDeadly = DEADLY.includes(signal);
@@ -97,7 +98,7 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
       await server.kill('SIGKILL');
       await child.restart();
       isEndedHere = false;
-      await awaitAnswer(server, start);
+      await awaitAnswer(server);
     },
     async save() {
       // The child of a full sync prevents a save until it is reaped, which may be after the replica is linked.
@@ -110,7 +111,7 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
     },
   };
   running.add(server);
-  await awaitAnswer(server, start);
+  await awaitAnswer(server);
   return server;
 }
 
@@ -136,8 +137,7 @@ export async function stopAllRedis(): Promise<void> {
   await Promise.all([...running].map((server) => server.stop()));
 }
 
-async function awaitAnswer(server: RedisProcess, { isAwaited = true }: RedisStart): Promise<void> {
-  if (!isAwaited) return;
+async function awaitAnswer(server: RedisProcess): Promise<void> {
   await waitFor(`redis-server at ${server.id} answers PING (its log is in ${server.dir})`, async () => {
     return /^(?:PONG|NOAUTH)/.test(await server.cli('PING'));
   });

@@ -83,7 +83,7 @@ export function voteOf(promised: Epoch, change: Partial<Vote> = {}): Vote {
 }
 
 /** The heartbeat fields of a monitor with no lease and no notes about virtual addresses. */
-export const NO_LEASE = {
+const NO_LEASE = {
   lease: null,
   longestLeaseMs: 0,
   promise: null,
@@ -193,7 +193,7 @@ export class Lab {
   meet(...beats: readonly Partial<Heartbeat>[]): this {
     const peers = [5, 6, 7].filter((n) => M(n) !== this.state.config.self);
     for (const [index, n] of peers.entries()) {
-      if (this.state.peers.get(M(n))?.isLinked !== true) this.feed({ kind: 'linked', peer: M(n) });
+      if (this.state.peers.get(M(n))?.isLinked !== true) this.link(n);
       this.hearLink(n).hear(n, heartbeatOf(beats[index]));
     }
     return this;
@@ -211,6 +211,11 @@ export class Lab {
     return this.feed({ kind: 'received', from: M(n), message });
   }
 
+  /** Monitor `n`, as the leader of its epoch, asks this one to store a group state. */
+  hearWrite(n: number, groupState: GroupState): this {
+    return this.hear(n, { kind: 'write', epoch: groupState.epoch, groupState });
+  }
+
   /** Monitor `n` sends a group state without a write. */
   learn(n: number, groupState: GroupState): this {
     return this.hear(n, { kind: 'groupState', groupState });
@@ -221,9 +226,22 @@ export class Lab {
     return this.meet().hear(6, { kind: 'leased', seq: this.state.pace.seq });
   }
 
+  link(n: number): this {
+    return this.feed({ kind: 'linked', peer: M(n) });
+  }
+
   /** Monitor `n` closes its link, as it does when its process exits. */
   lose(n: number): this {
     return this.feed({ kind: 'unlinked', peer: M(n), isClosed: true });
+  }
+
+  /** The link to monitor `n` times out, as it does in a partition. */
+  cut(n: number): this {
+    return this.feed({ kind: 'unlinked', peer: M(n), isClosed: false });
+  }
+
+  failDisk(reason = 'ENOSPC'): this {
+    return this.feed({ kind: 'persistFailed', reason });
   }
 
   /** An action on server `n` ends. */
@@ -247,6 +265,10 @@ export class Lab {
   ask(change: Change, id = 'r'): this {
     this.feed({ kind: 'requested', id, change });
     return this.answerProbes();
+  }
+
+  askOrder(...servers: readonly number[]): this {
+    return this.ask({ kind: 'order', order: servers.map(S) });
   }
 
   /** Returns and clears the effects since the last call. */

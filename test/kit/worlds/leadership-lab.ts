@@ -4,7 +4,6 @@ import type { LeadershipState } from '../../../sentinel/state/leadership.js';
 import {
   E,
   Lab,
-  S,
   at,
   heartbeatOf,
   recordOf,
@@ -15,10 +14,11 @@ import {
   type LabOptions,
 } from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
+import type { Heartbeat } from '../../../sentinel/model/message.js';
 
 /** The steps of a switchover from server 5 to 6, each with a function that completes it. */
 const SWITCHOVER: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
-  ['idle', (lab) => lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] })],
+  ['idle', (lab) => lab.askOrder(6, 5, 7)],
   ['campaigning', (lab) => vote(lab, true)],
   ['recording', (lab) => stored(lab.pass(5))],
   ['preparing', (lab) => lab.see(5, reportOf('master')).see(6, reportOf('replica'))],
@@ -32,7 +32,10 @@ const SWITCHOVER: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = 
 
 /** The master's local monitor, leading a switchover that has reached `state`. */
 export function inSwitchover(state: LeadershipState, settings: LabOptions['settings'] = {}): Lab {
-  const lab = Lab.healthy({ self: 5, settings });
+  return advance(Lab.healthy({ self: 5, settings }), state);
+}
+
+function advance(lab: Lab, state: LeadershipState): Lab {
   for (const [step, act] of SWITCHOVER) {
     if (lab.leadership !== step) throw new Error(`${lab.leadership} instead of ${step}`);
     if (step === state) return lab;
@@ -44,11 +47,8 @@ export function inSwitchover(state: LeadershipState, settings: LabOptions['setti
 /** The group state names the new master, but its local monitor has not yet reported it writable. */
 export function inActivating(): Lab {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 };
-  const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100);
-  for (const [step, act] of SWITCHOVER.slice(0, -1)) {
-    if (lab.leadership !== step) throw new Error(`${lab.leadership} instead of ${step}`);
-    act(lab);
-  }
+  const lab = advance(Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100), 'committing');
+  stored(lab);
   return lab;
 }
 
@@ -100,18 +100,10 @@ export function inFencing(): Lab {
 }
 
 /** The heartbeat of a peer that has this monitor's group state and considers server 5 down. */
-export function heartbeatUnderPlan(
-  { state }: Lab,
-  more: Parameters<typeof heartbeatOf>[0] = {},
-): ReturnType<typeof heartbeatOf> {
+export function heartbeatUnderPlan({ state }: Lab, more: Partial<Heartbeat> = {}): Heartbeat {
   const { epoch, version } = state.record.groupState ?? groupStateOf();
-  return heartbeatOf({
-    views: MASTER_DOWN,
-    version: { epoch, version },
-    promised: epoch,
-    durableEpoch: epoch,
-    ...more,
-  });
+  const epochs = { version: { epoch, version }, promised: epoch, durableEpoch: epoch };
+  return heartbeatOf({ views: MASTER_DOWN, ...epochs, ...more });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {
@@ -135,7 +127,7 @@ export function failed(lab: Lab, action: Action, n: number): void {
 
 /** Another monitor leads a later epoch. */
 export function depose(lab: Lab): void {
-  lab.hear(7, { kind: 'write', epoch: E(9), groupState: groupStateOf({ epoch: E(9), version: 9 }) });
+  lab.hearWrite(7, groupStateOf({ epoch: E(9), version: 9 }));
 }
 
 /** All monitors, including this one, consider server 5 down. */

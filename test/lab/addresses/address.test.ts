@@ -10,6 +10,7 @@ import {
   masterWithAddress,
   switchOverFrom,
   watchLab,
+  useAddressLab,
 } from '../../kit/lab/addresses/address-lab.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { isAnnouncement, isClaim, wrongFrames } from '../../kit/lab/watch/frames.js';
@@ -25,22 +26,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   let watch: AddressWatch;
   let old: number;
 
-  before(async () => {
-    lab = await openLab({ program: bothFamiliesProgram() });
-  });
-
-  beforeEach(async () => {
-    await lab.settle();
-    watch = await watchLab(lab, BOTH_ADDRESSES);
-    old = await masterWithAddress(lab, watch);
-  });
-
-  afterEach(async () => {
-    await watch?.stop();
-    await lab.restore();
-  });
-
-  after(() => lab?.close());
+  useAddressLab(bothFamiliesProgram(), BOTH_ADDRESSES, (...given) => ([lab, watch, old] = given));
 
   it('answer on the next host after the master process was killed', async () => {
     await watch.allAnsweredElsewhere(old, lab.signalServer(old, 'SIGKILL'));
@@ -112,7 +98,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   // The last test, because the table shows the conflict for a while, and other tests wait until the group is healthy.
   it('are announced again when another host announces them without having them @long', async () => {
     const other = lab.others(old)[0] ?? 0;
-    const intruder = await MoverClient.start(lab.network, other, { addresses: [], hosts: [] });
+    const intruder = await MoverClient.start(lab.network, other, []);
     const sinceMs = sharedNowMs();
     for (const address of BOTH_ADDRESSES) await intruder.ask({ do: 'announce', address });
     intruder.kill('SIGKILL');

@@ -1,17 +1,10 @@
 import { expect } from 'chai';
 import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-cloud.js';
-import {
-  addressesOf,
-  expectOneHolder,
-  masterWithAddress,
-  switchOverFrom,
-  watchLab,
-} from '../../kit/lab/addresses/address-lab.js';
+import { addressesOf, expectOneHolder, switchOverFrom, useAddressLab } from '../../kit/lab/addresses/address-lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { openLab } from '../../kit/lab/open-lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
-import type { AddressWatch } from '../../kit/lab/watch/watch.js';
+import { VIRTUAL_ADDRESS, type AddressWatch } from '../../kit/lab/watch/watch.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 describe('a virtual address that is moved by the commands of a cloud', () => {
@@ -20,24 +13,11 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   let watch: AddressWatch;
   let old: number;
 
-  before(async () => {
-    lab = await openLab({ program: cloudProgram() });
+  afterEach(() => cloud?.repair());
+  useAddressLab(cloudProgram(), [VIRTUAL_ADDRESS], (...given) => {
+    [lab, watch, old] = given;
     cloud = new AddressCloud(lab);
   });
-
-  beforeEach(async () => {
-    await lab.settle();
-    watch = await watchLab(lab);
-    old = await masterWithAddress(lab, watch);
-  });
-
-  afterEach(async () => {
-    await watch?.stop();
-    cloud.repair();
-    await lab.restore();
-  });
-
-  after(() => lab?.close());
 
   /** Waits until another host has the master and accepts writes. Returns the number of that host. */
   const successor = async (): Promise<number> => {

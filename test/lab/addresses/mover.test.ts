@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { removeLab } from '../../kit/lab/hosts/lifecycle.js';
 import { FLOOD_LANES, MoverClient } from '../../kit/lab/addresses/mover-client.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
@@ -36,8 +36,8 @@ describe('virtual address management, on a real kernel', () => {
 
   after(() => removeLab(process.pid));
 
-  const start = async (host: number, change: Partial<typeof WANTED> = {}, hosts: readonly string[] = []) => {
-    const mover = await MoverClient.start(network, host, { addresses: [{ ...WANTED, ...change }], hosts });
+  const start = async (host: number, change: Partial<typeof WANTED> = {}, prefix: readonly string[] = []) => {
+    const mover = await MoverClient.start(network, host, [{ ...WANTED, ...change }], prefix);
     movers.push(mover);
     return mover;
   };
@@ -101,7 +101,7 @@ describe('virtual address management, on a real kernel', () => {
     const untilMs = timers.nowMs() + 3200;
     while (timers.nowMs() < untilMs) {
       expect(isHere(1)).to.equal(true);
-      await new Promise<void>((resolve) => void timers.after(10, resolve));
+      await pause(timers, 10);
     }
     await second.release();
   });
@@ -138,7 +138,7 @@ describe('virtual address management, on a real kernel', () => {
       expect(copies(1, address)).to.deep.equal([]);
       expect((await mover.report())[0]).to.include({ isHere: false, seenAt: mac });
       ip(2, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
-      await new Promise<void>((resolve) => void timers.after(600, resolve));
+      await pause(timers, 600);
       expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
       await mover.release();
     });
@@ -179,8 +179,7 @@ describe('virtual address management, on a real kernel', () => {
     ip(1, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
     ip(2, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
     await waitForAway(2);
-    const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
-    await waitUntil({ what: 'one copy to be left', timeoutMs: SOON_MS, timers, missing: one });
+    await waitFor('one copy to be left', () => copies(1).length === 1, SOON_MS);
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
     for (const each of [mover, other]) await waitForFinding(each, 'remove it from the network configuration');
     await mover.release();
@@ -191,8 +190,7 @@ describe('virtual address management, on a real kernel', () => {
       const mover = await start(1, { address, prefix });
       await mover.claim(5000);
       ip(1, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
-      const missing = () => (copies(1, address).length === 1 ? null : 'it is away');
-      await waitUntil({ what: 'the address to be back', timeoutMs: SOON_MS, timers, missing });
+      await waitFor('the address to be back', () => copies(1, address).length === 1, SOON_MS);
       await waitForFinding(mover, 'was removed from this host by another program');
       await mover.release();
       expect(copies(1, address)).to.deep.equal([]);
@@ -261,9 +259,7 @@ describe('virtual address management, on a real kernel', () => {
     const rights = '-all,+net_admin,+net_raw';
     const nobody = ['--reuid=65534', '--regid=65534', '--clear-groups', '--no-new-privs'];
     const held = [`--bounding-set=${rights}`, `--inh-caps=${rights}`, `--ambient-caps=${rights}`];
-    const prefix = ['setpriv', ...nobody, ...held];
-    const mover = await MoverClient.start(network, 1, { addresses: [WANTED], hosts: [] }, prefix);
-    movers.push(mover);
+    const mover = await start(1, {}, ['setpriv', ...nobody, ...held]);
     const other = await start(2);
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     await mover.ask({ do: 'serve' });
@@ -276,9 +272,7 @@ describe('virtual address management, on a real kernel', () => {
   });
 
   it('reports which capability is missing', async () => {
-    const nobody = ['setpriv', '--reuid=65534', '--clear-groups'];
-    const mover = await MoverClient.start(network, 1, { addresses: [WANTED], hosts: [] }, nobody);
-    movers.push(mover);
+    const mover = await start(1, {}, ['setpriv', '--reuid=65534', '--clear-groups']);
     expect(await mover.claim(5000))
       .to.have.property('reason')
       .that.includes('CAP_NET_ADMIN');

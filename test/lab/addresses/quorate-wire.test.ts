@@ -1,6 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createKernel, type Kernel } from '../../../src/host/virtual-address/netlink/kernel.js';
 import { announcementsOf, holderIn, introductionOf, probeOf } from '../../../src/host/virtual-address/own/frames.js';
@@ -10,6 +8,7 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 import { Wire } from '../../kit/lab/namespace.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const TIMEOUT_MS = 5000;
 const MAC = Buffer.from('020000000005', 'hex');
@@ -17,7 +16,7 @@ const REFUSED = 'root has not allowed it: list it in quorate.yaml, and run syste
 
 describe('quorate-wire with an allowlist', function () {
   let wire: Wire;
-  let directory: string;
+  const at = useTempDirectory();
   let heard: Buffer[];
   let near: Program;
   let far: Program;
@@ -27,8 +26,7 @@ describe('quorate-wire with an allowlist', function () {
   beforeEach(async () => {
     wire = new Wire();
     await wire.open();
-    directory = mkdtempSync(join(tmpdir(), 'quorate-wire-'));
-    const allowed = join(directory, 'allowed');
+    const allowed = at('allowed');
     writeFileSync(allowed, 'address wire 10.99.0.100/32\naddress wire fd99::100/128\naddress eth9 10.99.0.200/32\n');
     heard = [];
     near = open(wire.near, [allowed]);
@@ -40,7 +38,6 @@ describe('quorate-wire with an allowlist', function () {
   afterEach(async () => {
     await Promise.all([near.close(), far.close()]);
     await wire.close();
-    rmSync(directory, { recursive: true });
   });
 
   function open(host: string, words: readonly string[]): Program {
@@ -91,7 +88,7 @@ describe('quorate-wire with an allowlist', function () {
 
   it('resets no connections of other addresses', async () => {
     const listen = ['redis-server', '--bind', '10.99.0.1', '--port', '6379', '--protected-mode', 'no', '--save', ''];
-    wire.start(wire.near, [...listen, '--dir', directory]);
+    wire.start(wire.near, [...listen, '--dir', at()]);
     const ping = ['redis-cli', '-h', '10.99.0.1', 'PING'];
     await waitFor('the server', async () => (await wire.start(wire.far, ping).ended).output.trim() === 'PONG');
     const pops = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'BLPOP', 'list', '0']);

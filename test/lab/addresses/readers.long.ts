@@ -35,12 +35,7 @@ describe('a reader address', () => {
     const replicas = [1, 2, 3].filter((number) => number !== master.number);
     const first = await holderAmong(replicas);
     const before = overlapsOf(watch.holdings());
-    lab.network.cut(
-      between(
-        [first],
-        [1, 2, 3].filter((number) => number !== first),
-      ),
-    );
+    lab.network.cut(between([first], [1, 2, 3]));
     const second = await holderAmong(replicas.filter((number) => number !== first));
     expect(overlapsOf(watch.holdings())).to.deep.equal(before);
     await lab.restore();
@@ -48,14 +43,10 @@ describe('a reader address', () => {
     await holderAmong([second]);
 
     const inside = ['ip', ...lab.network.inside(master.number)];
-    const neverRead = (hosts: readonly number[]) =>
-      tsOn(
-        { inside, dir: master.dir },
-        'config',
-        'set',
-        'never_read',
-        `[${hosts.map((number) => lab.host(number).address).join()}]`,
-      );
+    const neverRead = (hosts: readonly number[]) => {
+      const addresses = hosts.map((number) => lab.host(number).address).join();
+      return tsOn({ inside, dir: master.dir }, 'config', 'set', 'never_read', `[${addresses}]`);
+    };
     expect(await neverRead([second])).to.include({ code: 0 });
     await holderAmong([first]);
     await neverRead(replicas);

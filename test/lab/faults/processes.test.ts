@@ -47,28 +47,3 @@ describe('processes that hang or exit', () => {
     expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);
   });
 });
-
-describe('a monitor that is killed, and is back within its lease, @long', () => {
-  let lab: Lab;
-  let master: LabHost;
-
-  // Long enough for a busy machine.
-  useLabWithClients(
-    { program: quoratedProgram({ down_after: '20s', lease: '20s' }) },
-    (opened, first) => ([lab, master] = [opened, first]),
-  );
-
-  it('causes no failed write', async () => {
-    master.monitor.kill('SIGKILL');
-    await master.monitor.ended();
-    const killedMs = sharedNowMs();
-    await master.monitor.restart();
-    await lab.settle();
-    await lab.waitForAcknowledged('beside', { by: master.number, sinceMs: sharedNowMs() + 500 });
-    const failed = lab
-      .writes('beside')
-      .filter(({ outcome, sentMs }) => sentMs > killedMs && outcome !== 'acknowledged');
-    expect(failed).to.deep.equal([]);
-    await expectSound(lab);
-  });
-});

@@ -1,6 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { serverId, type ServerId, type WatchdogCommand } from '../../../sentinel/index.js';
@@ -16,12 +14,14 @@ import { listLog } from '../../kit/list-log.js';
 import { SOON_MS } from '../../kit/soon.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Wire } from '../../kit/lab/namespace.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const TIMEOUT_MS = 5000;
 /** For a client that must not get through. */
 const GIVE_UP_MS = 500;
 const SERVERS = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')] as const;
 const [SERVER4, SERVER6] = SERVERS;
+const MANY = Array.from({ length: 1500 }, (_, index) => serverId(`10.99.0.1:${10_000 + index}`));
 /** Not the user of the monitor. */
 const NOBODY = 65_534;
 const CONNECT = 'exec 3<>/dev/tcp/10.99.0.1/6379';
@@ -29,16 +29,15 @@ const BLOCKED = { result: 'done', detail: 'is blocked for all clients except thi
 
 describe('a port block', function () {
   let wire: Wire;
-  let directory: string;
+  const at = useTempDirectory();
   let portBlock: PortBlock;
   const opened: LineCoprocess[] = [];
 
   beforeEach(async () => {
     wire = new Wire();
     await wire.open();
-    directory = await mkdtemp(join(tmpdir(), 'quorate-block-'));
     const listen = ['--bind', '10.99.0.1', 'fd99::1', '--port', '6379', '--protected-mode', 'no'];
-    wire.start(wire.near, ['redis-server', ...listen, '--save', '', '--dir', directory, '--lua-time-limit', '20']);
+    wire.start(wire.near, ['redis-server', ...listen, '--save', '', '--dir', at(), '--lua-time-limit', '20']);
     await waitFor('the server answers', () => reaches(wire.near, '10.99.0.1'));
     portBlock = createPortBlockOn(wire.near);
   });
@@ -46,7 +45,6 @@ describe('a port block', function () {
   afterEach(async () => {
     await Promise.all(opened.splice(0).map((program) => program.close()));
     await wire.close();
-    await rm(directory, { recursive: true });
   });
 
   const openOn = (host: string, ...args: string[]): LineCoprocess => {
@@ -65,6 +63,8 @@ describe('a port block', function () {
   const cli = (address: string, ...words: string[]): string[] => {
     return ['redis-cli', '-h', address, '-p', '6379', ...words];
   };
+  const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
+  const ruleset = () => wire.run(wire.near, ['nft', 'list', 'ruleset']);
   const reaches = async (host: string, address: string, withinMs = GIVE_UP_MS, userId = 0): Promise<boolean> => {
     const ping = ['timeout', String(withinMs / 1000), ...cli(address, 'PING')];
     const { output } = await wire.start(host, ping, userId).ended;
@@ -109,7 +109,7 @@ describe('a port block', function () {
       await expectReachedBy(other, EVERYBODY);
       expect((await portBlock.unblock(server, TIMEOUT_MS)).result).to.equal('done');
       await expectReachedBy(address, EVERYBODY);
-      expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+      expect(await ruleset()).to.equal('');
     });
   }
 
@@ -118,7 +118,6 @@ describe('a port block', function () {
     ['another user', false, NOBODY],
   ] as const) {
     it(`disconnects ${who} immediately: a pending write gets no reply, even after the block is removed`, async () => {
-      const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
       const monitor = wire.start(wire.near, ['bash', '-c', `${CONNECT}; echo SUBSCRIBE news >&3; cat <&3`]);
       await ask('CLIENT', 'PAUSE', '60000', 'WRITE');
       // Unlike redis-cli, this client does not retry.
@@ -141,7 +140,7 @@ describe('a port block', function () {
     const next = createPortBlockOn(wire.near);
     expect((await next.retain([listener], TIMEOUT_MS)).detail).to.equal('still blocked: *:6379');
     await next.unblock(listener, TIMEOUT_MS);
-    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+    expect(await ruleset()).to.equal('');
   });
 
   it('works for several servers, and can be requested twice', async () => {
@@ -160,25 +159,24 @@ describe('a port block', function () {
     await expectReachedBy('10.99.0.1', EVERYBODY);
     await expectReachedBy('fd99::1', ['monitor']);
     await next.retain([], TIMEOUT_MS);
-    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+    expect(await ruleset()).to.equal('');
   });
 
   it('works for 1,500 servers at once, and the next monitor finds them all', async () => {
-    const many = Array.from({ length: 1500 }, (_, index) => serverId(`10.99.0.1:${10_000 + index}`));
-    const outcomes = await Promise.all([...many, SERVER4].map((server) => portBlock.block(server, TIMEOUT_MS)));
+    const outcomes = await Promise.all([...MANY, SERVER4].map((server) => portBlock.block(server, TIMEOUT_MS)));
     expect(outcomes.filter(({ result }) => result !== 'done')).to.deep.equal([]);
     const next = createPortBlockOn(wire.near);
     expect((await next.retain([SERVER4], TIMEOUT_MS)).detail).to.equal(`still blocked: ${SERVER4}`);
     expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
     await next.unblock(SERVER4, TIMEOUT_MS);
-    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+    expect(await ruleset()).to.equal('');
   });
 
   it('does not change other tables', async () => {
     await wire.run(wire.near, ['nft', 'add', 'table', 'inet', 'of-the-operator']);
     await portBlock.block(SERVER4, TIMEOUT_MS);
     await portBlock.unblock(SERVER4, TIMEOUT_MS);
-    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset']))
+    expect(await ruleset())
       .to.include('of-the-operator')
       .and.not.include('quorate');
   });
@@ -232,7 +230,6 @@ describe('a port block', function () {
     it('never lets a client get the reply that it has held back', async () => {
       const follow = await start();
       const write = ['bash', '-c', `${CONNECT}; echo BLPOP list 0 >&3; timeout 20 head -n 1 <&3`];
-      const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
       const client = wire.start(wire.far, write);
       await waitFor('the client waits', async () => (await ask('CLIENT', 'LIST')).includes('cmd=blpop'));
       await follow(forMs(0));
@@ -242,18 +239,17 @@ describe('a port block', function () {
     });
 
     it('treats each of 1,500 servers by its own lease, and only those that root allows', async () => {
-      const many = Array.from({ length: 1500 }, (_, index) => serverId(`10.99.0.1:${10_000 + index}`));
-      const allowlist = join(directory, 'allowed');
-      await writeFile(allowlist, [server, ...many].map((each) => `server ${each}\n`).join(''));
+      const allowlist = at('allowed');
+      await writeFile(allowlist, [server, ...MANY].map((each) => `server ${each}\n`).join(''));
       const program = programOn(allowlist);
-      const all = [server, serverId('10.99.0.1:22'), ...many];
+      const all = [server, serverId('10.99.0.1:22'), ...MANY];
       const sendAll = (commandOf: (each: ServerId) => WatchdogCommand) =>
         Promise.all(all.map((each) => program.send(commandOf(each))));
       const portsIn = async (set: string) =>
         (await wire.run(wire.near, ['nft', 'list', 'set', 'inet', 'quorate_watchdog', set])).match(
           /\b(?:1\d{4}|6379|22)\b/g,
         ) ?? [];
-      await program.prepare([server, ...many], listLog([]));
+      await program.prepare([server, ...MANY], listLog([]));
       const untilMs = timers.nowMs() + 60_000;
       const renewed = await sendAll((each) => ({
         kind: 'renew',
@@ -288,9 +284,7 @@ describe('a port block', function () {
   it('fences a server that responds but refuses the fence, as part of the whole escalation', async () => {
     const script = 'redis.call("set", "other", "x") while true do end';
     const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', script, '0']);
-    await waitFor('the script runs', async () => {
-      return (await wire.start(wire.near, cli('10.99.0.1', 'GET', 'key')).ended).output.includes('BUSY');
-    });
+    await waitFor('the script runs', async () => (await ask('GET', 'key')).includes('BUSY'));
     const program = fileURLToPath(new URL('fence-once.ts', import.meta.url));
     const output = await wire.run(wire.near, [process.execPath, '--import', 'tsx', program, SERVER4]);
     expect(output.trim().split('\n')).to.deep.equal([

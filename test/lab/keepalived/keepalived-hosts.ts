@@ -3,30 +3,25 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { renderFiles } from '../../../packages/keepalived-conf/plan/render.js';
-import { runCommand } from '../../kit/run-command.js';
+import { Wire } from '../../kit/lab/namespace.js';
 
 /** The address that moves between the hosts. */
-const VIRTUAL = '10.98.0.100';
+const VIRTUAL = '10.99.0.100';
 
 /** Two hosts on one network, each with its generated keepalived.conf. Needs root. */
 export class KeepalivedHosts {
   readonly names = ['a', 'b'] as const;
   readonly #folder = mkdtempSync(join(tmpdir(), 'quorate-vrrp-'));
   readonly #running: ChildProcess[] = [];
+  readonly #wire = new Wire();
 
   async open(advertMs: number): Promise<void> {
-    for (const name of this.names) await runCommand('ip', ['netns', 'add', space(name)]);
-    const wire = ['link', 'add', 'wire', 'type', 'veth', 'peer', 'name', 'wire', 'netns', space('b')];
-    await runCommand('ip', ['-n', space('a'), ...wire]);
-    for (const [index, name] of this.names.entries()) {
-      await runCommand('ip', ['-n', space(name), 'address', 'add', `10.98.0.${index + 1}/24`, 'dev', 'wire']);
-      for (const device of ['lo', 'wire']) await runCommand('ip', ['-n', space(name), 'link', 'set', device, 'up']);
-      this.start(name, advertMs);
-    }
+    await this.#wire.open();
+    for (const name of this.names) this.start(name, advertMs);
   }
 
   start(name: string, advertMs: number): void {
-    const hosts = this.names.map((host, index) => ({ name: host, address: `10.98.0.${index + 1}`, interface: 'wire' }));
+    const hosts = this.names.map((host, index) => ({ name: host, address: `10.99.0.${index + 1}`, interface: 'wire' }));
     const group = {
       group: 'g',
       hosts,
@@ -38,18 +33,9 @@ export class KeepalivedHosts {
     const text = renderFiles({ groups: [group] }).find(({ host }) => host === name)?.text ?? '';
     const path = (ending: string): string => join(this.#folder, `${name}.${ending}`);
     writeFileSync(path('conf'), text);
-    const options = [
-      '--dont-fork',
-      '--vrrp',
-      '--log-console',
-      '-f',
-      path('conf'),
-      '-p',
-      path('pid'),
-      '-r',
-      path('vrrp.pid'),
-    ];
-    this.#running.push(spawn('ip', ['netns', 'exec', space(name), 'keepalived', ...options], { stdio: 'ignore' }));
+    const files = ['-f', path('conf'), '-p', path('pid'), '-r', path('vrrp.pid')];
+    const command = ['keepalived', '--dont-fork', '--vrrp', '--log-console', ...files];
+    this.#running.push(spawn('ip', ['netns', 'exec', this.#space(name), ...command], { stdio: 'ignore' }));
   }
 
   trackFile(name: string): string {
@@ -69,7 +55,7 @@ export class KeepalivedHosts {
 
   /** Whether the kernel of a host has the virtual address now. */
   isHeldBy(name: string): boolean {
-    const words = ['-n', space(name), '-o', 'address', 'show', 'dev', 'wire'];
+    const words = ['-n', this.#space(name), '-o', 'address', 'show', 'dev', 'wire'];
     return execFileSync('ip', words, { encoding: 'utf8', timeout: 5000 }).includes(` ${VIRTUAL}/32 `);
   }
 
@@ -98,11 +84,11 @@ export class KeepalivedHosts {
     const ended = alive.map((child) => new Promise((resolve) => child.once('exit', resolve)));
     for (const child of alive) child.kill('SIGTERM');
     await Promise.all(ended);
-    for (const name of this.names) await runCommand('ip', ['netns', 'delete', space(name)]).catch(() => '');
+    await this.#wire.close();
     rmSync(this.#folder, { recursive: true });
   }
-}
 
-function space(name: string): string {
-  return `quorate-vrrp-${name}-${process.pid}`;
+  #space(name: string): string {
+    return name === 'a' ? this.#wire.near : this.#wire.far;
+  }
 }

@@ -37,7 +37,7 @@ describe('virtual addresses that the real keepalived moves', () => {
 
   function moverOn(name: string): VirtualAddressMover {
     return new KeepalivedMover({
-      addresses: [{ address: '10.98.0.100', prefix: 32, interfaceName: 'wire' }],
+      addresses: [{ address: '10.99.0.100', prefix: 32, interfaceName: 'wire' }],
       trackFile: createTrackFile({ fs: nodeFileSystem, file: hosts.trackFile(name) }),
       watchdog: openTrackFileWatchdog({ trackFile: hosts.trackFile(name), timers, log: owned.log }),
       advertMs: ADVERT_MS,
@@ -71,7 +71,7 @@ describe('virtual addresses that the real keepalived moves', () => {
   it('stay on a host that may have them', async () => {
     expect(await on('a').claim(timers.nowMs() + LONG_MS, GIVE_UP_MS))
       .to.have.property('reason')
-      .that.includes('keepalived did not add 10.98.0.100/32');
+      .that.includes('keepalived did not add 10.99.0.100/32');
     expect(hosts.holders()).to.deep.equal(['b']);
     await on('a').release(SOON_MS);
   });
@@ -87,7 +87,7 @@ describe('virtual addresses that the real keepalived moves', () => {
     await hosts.kill(1);
     expect(await on('b').release(GIVE_UP_MS))
       .to.have.property('reason')
-      .that.includes('keepalived did not remove 10.98.0.100/32: check that it is running');
+      .that.includes('keepalived did not remove 10.99.0.100/32: check that it is running');
     expect(hosts.holders()).to.deep.equal(['b']);
   });
 

@@ -47,7 +47,7 @@ describe('a clone of PostgreSQL', () => {
     const master = await group.startMaster(TABLES);
     await master.files.sql('vacuum freeze');
     const [standby, file] = [await group.beginClone(group.hosts[1], master), await fileOf(master, 'still')];
-    await waitFor('most of the table', () => sizeOf(standby.inWorkDir(`clone/${file}`)) > 40 * MB, 30_000);
+    await waitFor('most of the table', () => sizeOf(standby.inWorkDir(`clone/${file}`)) > 40 * MB);
     await standby.killAgent();
     expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
     return [master, standby];
@@ -158,7 +158,7 @@ describe('a clone of PostgreSQL', () => {
       for (const name of ['.', 'clone']) chownSync(standby.inWorkDir(name), uid, gid);
       await master.killAgent();
       await group.beginClone(standby, master);
-      await waitFor('a part of the table', () => sizeOf(file) > 2 * MB, 30_000);
+      await waitFor('a part of the table', () => sizeOf(file) > 2 * MB);
       master.files.signal(signal);
       expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
       await promote(successor);

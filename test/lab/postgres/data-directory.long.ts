@@ -53,16 +53,8 @@ describe('the agent and the data directory', () => {
     await initDatabase(foreign);
     writeFileSync(foreign.files.hbaFile, 'local all,replication all peer\n');
     await foreign.files.start();
-    await standby.files.run([
-      'pg_basebackup',
-      '-R',
-      '-c',
-      'fast',
-      '-h',
-      foreign.files.home,
-      '-D',
-      standby.files.dataDir,
-    ]);
+    const paths = ['-h', foreign.files.home, '-D', standby.files.dataDir];
+    await standby.files.run(['pg_basebackup', '-R', '-c', 'fast', ...paths]);
     await standby.files.start();
     const settings = () =>
       [join(standby.files.dataDir, 'postgresql.auto.conf'), standby.files.hbaFile].map((file) =>

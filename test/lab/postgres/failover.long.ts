@@ -4,9 +4,10 @@ import { APP, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres
 import { leaseEndOf, expectNoWriteAfter } from '../../kit/lab/writes/lease-end.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import { closePort, isTraced, signalOne, slowDisk } from '../../kit/lab/postgres/faults.js';
+import { closePort, isTraced, signalOne } from '../../kit/lab/postgres/faults.js';
 import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { delayFlushes } from '../../kit/lab/persistent-faults.js';
 
 describe('a PostgreSQL master, with a client that tries to bypass the fence,', () => {
   let lab: PostgresLab;
@@ -114,7 +115,7 @@ describe('a PostgreSQL master, with a client that tries to bypass the fence,', (
   });
 
   it('is replaced once, when each flush of the standbys takes 300 ms', async () => {
-    for (const standby of lab.others(master)) slowDisk(lab, standby, 300);
+    for (const standby of lab.others(master)) delayFlushes(lab, standby.server.pids(), 300);
     await waitFor('slow disks', () => lab.others(master).every(isTraced));
     const { epoch } = await lab.table(master);
     // The standbys are behind by some flushes.

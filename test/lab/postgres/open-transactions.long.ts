@@ -76,14 +76,8 @@ describe('a long transaction', () => {
 
   async function holdUpReplay(): Promise<void> {
     await master.server.sql('insert into public.other values (1)', APP);
-    for (const standby of lab.others(master)) {
-      await waitFor('the table', () =>
-        leaveOpen(standby, READING).then(
-          () => true,
-          () => false,
-        ),
-      );
-    }
+    for (const standby of lab.others(master))
+      await waitFor('the table', () => leaveOpen(standby, READING).then(() => true));
     await master.server.sql('truncate public.other', APP);
   }
 
@@ -101,7 +95,7 @@ describe('a long transaction', () => {
     const obstacle = join(master.server.dataDir, 'recovery.signal');
     writeFileSync(obstacle, '');
     master.server.signal('SIGKILL');
-    await waitFor('the second failure', () => failures() >= 2, 30_000);
+    await waitFor('the second failure', () => failures() >= 2);
     await pause(systemTimers, 5000);
     expect(failures()).to.equal(2);
     rmSync(obstacle);
@@ -144,7 +138,7 @@ describe('a long transaction', () => {
     const serverLog = (): string => readFileSync(stuck.server.logFile, 'utf8');
     const { length } = serverLog();
     await failOverWithout(stuck, other);
-    await waitFor('the refusal to follow', () => serverLog().includes('forked off', length), 30_000);
+    await waitFor('the refusal to follow', () => serverLog().includes('forked off', length));
     await lab.shows(other, new RegExp(`${stuck.address} down \\(loading\\)`));
     await succeedOn(other, 'reinit', stuck.address, '--yes');
     await lab.shows(other, new RegExp(`master ${other.address};.* ${stuck.address} ok`));

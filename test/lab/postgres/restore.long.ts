@@ -118,15 +118,8 @@ describe('restores of PostgreSQL', () => {
     await server.run(['pg_ctl', 'stop', '-s', '-D', server.dataDir]);
     await waitFor('a failover', async () => (await lab.master(master)) !== master);
     await archiveOnceUp(await lab.master(master));
-    await pgbackrest(
-      server,
-      'restore',
-      '--delta',
-      '--type=time',
-      `--target=${time}`,
-      '--target-action=promote',
-      `--archive-mode=${archiveMode}`,
-    );
+    const target = ['--type=time', `--target=${time}`, '--target-action=promote'];
+    await pgbackrest(server, 'restore', '--delta', ...target, `--archive-mode=${archiveMode}`);
     await server.start(inside);
     if (archiveMode === 'preserve') await archiveOnceUp(master);
     await agent.restart();
@@ -162,7 +155,7 @@ describe('restores of PostgreSQL', () => {
     const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
     const child = spawn(program, [...args, 'restore', backup, '--yes'], { stdio: 'ignore' });
     await waitFor('a copy', () => existsSync(join(scratch, 'data'))).finally(() => child.kill('SIGKILL'));
-    await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')), 30_000);
+    await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')));
     await waitFor('their removal', () => !existsSync(scratch) && !existsSync(earlier), 90_000);
   });
 

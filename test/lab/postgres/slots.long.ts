@@ -132,15 +132,8 @@ describe('a logical failover slot on PostgreSQL 18, which needs micromamba', () 
     (opened, found) => ([lab, master] = [opened, found]),
   );
 
-  const consume = () =>
-    startConsumer(lab, [
-      join(RECENT_POSTGRES, 'pg_recvlogical'),
-      '--start',
-      '--slot=feed',
-      '--fsync-interval=1',
-      '-f',
-      'changes',
-    ]);
+  const options = ['--start', '--slot=feed', '--fsync-interval=1', '-f', 'changes'];
+  const consume = () => startConsumer(lab, [join(RECENT_POSTGRES, 'pg_recvlogical'), ...options]);
   const isSynchronized = (from: Files) => haveSlots(lab.others(from), 'synced and invalidation_reason is null');
 
   it('gives pg_recvlogical every surviving row and no lost one, across a switchover and a partition', async () => {
@@ -158,12 +151,7 @@ describe('a logical failover slot on PostgreSQL 18, which needs micromamba', () 
     await haveSlots([second], 'failover and active');
     // The writer and the consumer still reach the master, which commits rows that no standby gets.
     const cutMs = lab.noteLapse(second);
-    lab.network.cut(
-      between(
-        [second.number],
-        lab.others(second).map(({ number }) => number),
-      ),
-    );
+    lab.network.cut(between([second.number], [1, 2, 3]));
     const { next: last } = await replaced(lab, second, cutMs);
     await lab.writers.stop();
     const rows = (await last.server.sql('select value from public.writes order by 1', APP)).map(({ value }) => value);

@@ -14,6 +14,8 @@ import { warningsOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 
+const outcomeOf = (commit: Promise<unknown>) => commit.then(() => 'acknowledged').catch(() => 'ended');
+
 describe('PostgreSQL pitfalls', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
@@ -38,10 +40,7 @@ describe('PostgreSQL pitfalls', () => {
     await lab.startWriters(master, { isHostile: true });
     const busy =
       "do $$ begin while clock_timestamp() < statement_timestamp() + '3 s' loop end loop; insert into public.writes values ('late', 1); end $$";
-    const outcome = master.server.sql(busy, APP).then(
-      () => 'acknowledged',
-      () => 'ended',
-    );
+    const outcome = outcomeOf(master.server.sql(busy, APP));
     await waitFor('the statement', isRunning(master, 'clock_timestamp'));
     const sinceMs = lab.noteLapse(master);
     signalOne(master, 'SIGKILL');
@@ -76,10 +75,7 @@ describe('PostgreSQL pitfalls', () => {
       if (isAgentLockedOut)
         await session.query("select pg_terminate_backend(pid) from pg_stat_activity where datname = 'postgres'");
       await replaced(lab, master, lab.cutOff(master));
-      const outcome = await session.query("insert into public.writes values ('late', 1)").then(
-        () => 'acknowledged',
-        () => 'ended',
-      );
+      const outcome = await outcomeOf(session.query("insert into public.writes values ('late', 1)"));
       expect(outcome).to.equal('ended');
       await waitFor('the end of the shutdown', () => master.server.pids().length === 0);
       await master.server.start(master.inside);
@@ -196,7 +192,7 @@ describe('PostgreSQL pitfalls', () => {
     const [behind, ahead] = lab.others(master);
     const count = "select count(*) from public.writes where client = 'fetched'";
     const slot = `select count(*) from pg_replication_slots where slot_name like '%${behind.address.replaceAll('.', '_')}%'`;
-    await waitFor('the slot of the successor', async () => (await valueOf(ahead, slot)) === '1', 30_000);
+    await waitFor('the slot of the successor', async () => (await valueOf(ahead, slot)) === '1');
     await ahead.agent.stop(3000);
     await lab.shows(behind, new RegExp(`${ahead.address} no agent`));
     await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);

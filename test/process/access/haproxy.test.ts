@@ -3,13 +3,10 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
-import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
 import { SOON_MS } from '../../kit/soon.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 const HAPROXY = '/usr/sbin/haproxy';
 const BALANCER = '127.0.5.9';
@@ -17,7 +14,6 @@ const PORTS = { master: 5000, replicas: 5001 };
 
 describe('HAProxy with the file that ts prints', () => {
   let site: Site;
-  let haproxy: ProcessHandle | null = null;
   /** It connects only through HAProxy, again and again. */
   const client = new Redis({
     host: BALANCER,
@@ -34,23 +30,20 @@ describe('HAProxy with the file that ts prints', () => {
     // A restarted monitor has a tenth of this time to get a lease, before it disconnects the master's clients.
     await site.startMonitors({ group: { down_after: '30s' } });
     await site.settle();
-    haproxy = await startHaproxy();
+    await startHaproxy();
   });
   after(async () => {
     client.disconnect();
-    await haproxy?.stop(1000);
     await site.close();
   });
 
-  async function startHaproxy(): Promise<ProcessHandle> {
+  async function startHaproxy(): Promise<void> {
     const stdout = await site.run(1, 'print', 'haproxy', '--bind', BALANCER, '--config', site.writeConfig(1));
     const file = join(site.dir, 'haproxy.cfg');
     // On a busy machine a monitor may need more than 3 s to restart.
     writeFileSync(file, stdout.replace('fall 6', 'fall 60'));
     await runCommand(HAPROXY, ['-c', '-dW', '-f', file]);
-    const args = ['-db', '-f', file];
-    const launch = { name: 'haproxy', command: HAPROXY, args, cwd: site.dir, logFile: join(site.dir, 'haproxy.log') };
-    return await startProcess({ launch, timers });
+    await site.startProgram('haproxy', HAPROXY, ['-db', '-f', file]);
   }
 
   /** Opens several connections, and returns the address of the server that each one reaches. */
@@ -100,7 +93,7 @@ describe('HAProxy with the file that ts prints', () => {
     await site.server(2).kill('SIGKILL');
     await client.set('after', 'the failover');
     expect(await client.mget('before', 'after')).to.deep.equal(['the move', 'the failover']);
-    const master = site.address(await successorOf(site, 2, [1]));
+    const master = site.address(await site.waitForSuccessor(2, [1]));
     expect(await masters.close()).to.deep.equal([site.address(1), site.address(2), master]);
   });
 
@@ -108,7 +101,7 @@ describe('HAProxy with the file that ts prints', () => {
   it('keeps the connections to the master while its monitor restarts @long', async () => {
     await site.server(2).restart();
     await site.settle();
-    const master = await successorOf(site, 2, [1]);
+    const master = await site.waitForSuccessor(2, [1]);
     const id = await client.client('ID');
     await site.monitor(master).stop(3000);
     await site.monitor(master).restart();

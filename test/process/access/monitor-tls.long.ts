@@ -74,7 +74,7 @@ describe('TLS for monitors', () => {
 
     await site.monitor(2).stop(3000);
     await site.monitor(2).restart();
-    const config = join(site.dir, 'quorate-2.yaml');
+    const config = site.configFile(2);
     await waitFor(
       'a table where all is well',
       async () => (await site.ts(2, 'show', 'server', '--config', config)).code === 0,

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { connect, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createServer } from 'node:tls';
@@ -13,6 +12,7 @@ import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { runCommand } from '../../kit/run-command.js';
 import { ts } from '../../unit/cli/ts-bed.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const MONITORS = ['10.0.0.5', '10.0.0.6', '10.0.0.7', '[fd00::8]', '[fd00::9]'];
 const GROUPS = {
@@ -22,10 +22,9 @@ const GROUPS = {
 };
 
 describe('ts print haproxy', () => {
-  let dir: string;
+  const at = useTempDirectory();
   let bed: HttpBed;
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-print-'));
     bed = await startHttpBed();
     const monitors = MONITORS.map((host) => sampleMonitor({ monitor: monitorId(`${host}:26379`) }));
     bed.supervisor.snapshots = Object.entries(GROUPS).map(([group, servers]) =>
@@ -34,14 +33,11 @@ describe('ts print haproxy', () => {
     const settings = { quorum: 2, downAfterMs: 5000, parallelSyncs: 1 };
     bed.supervisor.settings = (group) => ({ ...settings, engine: group === 'reports' ? 'app' : 'redis' });
   });
-  afterEach(async () => {
-    await bed.server.close();
-    rmSync(dir, { recursive: true });
-  });
+  afterEach(() => bed.server.close());
 
   /** The file lists a server that has since been replaced. */
   function print(words: readonly string[] = [], tls = '', port = bed.server.port) {
-    const file = join(dir, 'quorate.yaml');
+    const file = at('quorate.yaml');
     const groups = '[{ name: telemetry, servers: [10.0.0.4, 10.0.0.5, 10.0.0.6] }]';
     writeFileSync(file, `monitor: { address: 127.0.0.1, http_port: ${port}${tls} }\ngroups: ${groups}\n`);
     return ts(['print', 'haproxy', '--config', file, ...words]);
@@ -49,7 +45,7 @@ describe('ts print haproxy', () => {
 
   /** Fails for a file that HAProxy refuses, or about which it warns. */
   async function expectAccepted(text: string): Promise<void> {
-    const file = join(dir, 'haproxy.cfg');
+    const file = at('haproxy.cfg');
     writeFileSync(file, text);
     await runCommand('/usr/sbin/haproxy', ['-c', '-dW', '-f', file]);
   }
@@ -147,7 +143,7 @@ describe('ts print haproxy', () => {
       const { stdout } = await print([], `, tls: { ca_file: ${files.ca} }`, port);
       await expectAccepted(stdout);
       expect(stdout).to.include(`check port ${port} check-ssl verify required ca-file "${files.ca}" inter 500ms`);
-      const config = join(dir, 'quorate.yaml');
+      const config = at('quorate.yaml');
       writeFileSync(config, `monitor: { address: 127.0.0.1, http_port: ${port}, tls: {} }`);
       const trusting = [`NODE_EXTRA_CA_CERTS=${files.ca}`, join(ROOT, 'bin/ts')];
       const unnamed = await runCommand('env', [...trusting, 'print', 'haproxy', '--config', config]);

@@ -5,7 +5,6 @@ import { ROOT } from '../../../tools/root.js';
 import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 /** Exactly the permissions that the documentation lists. */
 function documentedRights(): string {
@@ -41,7 +40,7 @@ describe('servers and monitors with secrets', () => {
       return copies.every((copy) => copy === 'v');
     });
     await site.server(1).kill('SIGKILL');
-    const master = await successorOf(site, 1, [3]);
+    const master = await site.waitForSuccessor(1, [3]);
     expect(await site.server(master).cli(...asUser, 'GET', 'k')).to.equal('v');
     await site.server(1).restart();
     await site.settle();
@@ -50,7 +49,7 @@ describe('servers and monitors with secrets', () => {
     const denied = await site.ts(3, 'add', 'server', ...order);
     expect(denied.stderr).to.include('[E_UNAUTHORIZED]');
     expect(denied.code).to.equal(3);
-    const moved = await site.ts(3, '--config', join(site.dir, 'quorate-3.yaml'), 'add', 'server', ...order);
+    const moved = await site.ts(3, '--config', site.configFile(3), 'add', 'server', ...order);
     expect(moved.stderr).to.equal('');
     await site.settle();
     await site.waitForMaster(1, 3);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { startSentinel, type RealProcess } from '../../kit/servers/redis-sentinel.js';
+import { startSentinel, type RealSentinel } from '../../kit/servers/redis-sentinel.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { stopAllRedis, freshRedis, freshReplica, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
@@ -94,13 +94,12 @@ describe('resp/server with real clients', () => {
   });
 
   describe('beside a redis-sentinel', () => {
-    let sentinel: RealProcess;
-    const askSentinel = (...args: string[]): Promise<string> =>
-      runCommand('redis-cli', ['-h', sentinel.host, '-p', String(sentinel.port), ...args]);
+    const host = freshHost();
+    let sentinel: RealSentinel;
     before(async () => {
-      sentinel = await startSentinel(freshHost(), [`sentinel monitor ${GROUP} ${master.host} ${master.port} 2`]);
+      sentinel = await startSentinel(host, 26_379, [`sentinel monitor ${GROUP} ${master.host} ${master.port} 2`]);
       await waitFor('redis-sentinel found the replica', async () => {
-        const flags = await askSentinel('SENTINEL', 'REPLICAS', GROUP);
+        const flags = await sentinel.cli('SENTINEL', 'REPLICAS', GROUP);
         return flags.includes('\nslave\n') && flags.includes('\nok\n');
       });
     });
@@ -108,7 +107,7 @@ describe('resp/server with real clients', () => {
 
     for (const what of ['MASTER', 'REPLICAS']) {
       it(`SENTINEL ${what} has the same fields in the same order`, async () => {
-        const theirs = fieldNames(await askSentinel('SENTINEL', what, GROUP));
+        const theirs = fieldNames(await sentinel.cli('SENTINEL', what, GROUP));
         expect(fieldNames(await cli('SENTINEL', what, GROUP))).to.deep.equal(theirs);
         expect(theirs.length).to.equal(what === 'MASTER' ? 20 : 21);
       });
@@ -116,8 +115,8 @@ describe('resp/server with real clients', () => {
 
     it('SENTINEL SENTINELS has the same fields in the same order', async () => {
       bed.supervisor.snapshots = [{ ...snapshotOf(master, replica), monitors: [monitorSnapshot('127.0.0.6:26379')] }];
-      await askSentinel('PUBLISH', '__sentinel__:hello', helloOf(sentinel, master));
-      const theirs = fieldNames(await askSentinel('SENTINEL', 'SENTINELS', GROUP));
+      await sentinel.cli('PUBLISH', '__sentinel__:hello', helloOf(host, master));
+      const theirs = fieldNames(await sentinel.cli('SENTINEL', 'SENTINELS', GROUP));
       expect(fieldNames(await cli('SENTINEL', 'SENTINELS', GROUP))).to.deep.equal(theirs);
       expect(theirs).to.have.length(14);
     });
@@ -144,7 +143,7 @@ describe('resp/server with real clients', () => {
       const open = await startTestServer({ password: null });
       try {
         const answer = await runCommand('redis-cli', ['-p', String(open.server.port), 'AUTH', 'x']);
-        expect(answer).to.equal(await askSentinel('AUTH', 'x'));
+        expect(answer).to.equal(await sentinel.cli('AUTH', 'x'));
       } finally {
         await open.close();
       }
@@ -152,7 +151,7 @@ describe('resp/server with real clients', () => {
 
     for (const words of SAME) {
       it(`${words.join(' ')} has the same answer`, async () => {
-        expect(await cli('-a', PASSWORD, '--no-auth-warning', ...words)).to.equal(await askSentinel(...words));
+        expect(await cli('-a', PASSWORD, '--no-auth-warning', ...words)).to.equal(await sentinel.cli(...words));
       });
     }
   });
@@ -165,6 +164,6 @@ function fieldNames(reply: string): string[] {
 }
 
 /** The hello of a Sentinel that does not exist. */
-function helloOf({ host }: RealProcess, master: RedisProcess): string {
+function helloOf(host: string, master: RedisProcess): string {
   return [host, 26380, 'f'.repeat(40), 0, GROUP, master.host, master.port, 0].join(',');
 }

@@ -1,7 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chownSync, readdirSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
 import { lastEndMs } from '../../../src/config/checks/certificate-checks.js';
@@ -14,25 +12,22 @@ import { sampleHostFile } from '../../kit/monitor/sample-host-file.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('the survey of a host', () => {
   const survey = createSurvey({ timers });
   const host = freshHost();
   const group = sampleHostFile().config.groups[0] as GroupConfig;
   let certificates: Certificates;
-  let dir: string;
+  const at = useTempDirectory();
 
   before(async () => void (certificates = await makeCertificates([host])));
-  beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-survey-'))));
-  afterEach(async () => {
-    await stopAllRedis();
-    rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
-  });
+  afterEach(stopAllRedis);
   after(() => certificates.remove());
 
   it('measures an fsync without leaving a file, and hides the identifier of the machine', async () => {
-    expect(await survey.fsyncMs(dir)).to.be.above(0);
-    expect([readdirSync(dir), await survey.fsyncMs(join(dir, 'missing'))]).to.deep.equal([[], null]);
+    expect(await survey.fsyncMs(at())).to.be.above(0);
+    expect([readdirSync(at()), await survey.fsyncMs(at('missing'))]).to.deep.equal([[], null]);
     const machine = await survey.machine();
     expect(machine).to.match(/^[\da-f]{16}$/);
     expect(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').replaceAll('-', '')).not.to.include(machine);
@@ -59,10 +54,10 @@ describe('the survey of a host', () => {
   });
 
   it('reads the expired certificate of a PostgreSQL server', async () => {
-    await makeExpired(dir, host);
-    const [cert, key] = [join(dir, 'cert'), join(dir, 'key')];
+    await makeExpired(at(), host);
+    const [cert, key] = [at('cert'), at('key')];
     const lines = [`listen_addresses = '${host}'`, 'ssl = on', `ssl_cert_file = '${cert}'`, `ssl_key_file = '${key}'`];
-    const server = new PostgresHost({ dir, binDir: findPostgres(), lines });
+    const server = new PostgresHost({ dir: at(), binDir: findPostgres(), lines });
     for (const file of [cert, key]) chownSync(file, server.owner.uid, server.owner.gid);
     await server.create();
     const secured = {

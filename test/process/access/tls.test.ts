@@ -1,10 +1,8 @@
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
-import { ROOT } from '../../../tools/root.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
-import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
-import { successorOf } from '../../kit/process/successor.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 
 describe('servers that accept only TLS', () => {
   let site: Site;
@@ -13,16 +11,8 @@ describe('servers that accept only TLS', () => {
   beforeEach(async () => {
     site = new Site();
     certificates = await makeCertificates(site.addresses);
-    const args = [
-      'tls-port 6379',
-      'tls-replication yes',
-      'tls-auth-clients yes',
-      ...certificates.redisLines,
-      'port 0',
-      // A former master that came back writable would have 90 ms to accept its fence, or be killed.
-      `include ${ROOT}/conf/redis-managed.conf`,
-    ];
-    await site.startServers({ args, cliArgs: certificates.cliArgs });
+    const tls = ['tls-port 6379', 'tls-replication yes', 'tls-auth-clients yes', ...certificates.redisLines, 'port 0'];
+    await site.startServers({ args: [...tls, MANAGED], cliArgs: certificates.cliArgs });
   });
 
   afterEach(async () => {
@@ -49,12 +39,9 @@ describe('servers that accept only TLS', () => {
     } finally {
       client.disconnect();
     }
-    await waitFor('the copies', async () => {
-      const copies = await Promise.all([2, 3].map((n) => site.server(n).cli('GET', 'k')));
-      return copies.every((copy) => copy === 'v');
-    });
+    for (const n of [2, 3]) await site.server(n).waitForValue('k', 'v');
     await site.server(1).kill('SIGKILL');
-    const master = await successorOf(site, 1, [1, 2, 3]);
+    const master = await site.waitForSuccessor(1, [1, 2, 3]);
     expect(await site.server(master).cli('GET', 'k')).to.equal('v');
     await site.server(1).restart();
     await site.settle();

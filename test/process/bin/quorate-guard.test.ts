@@ -1,12 +1,13 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
 import { ProcessTree, type ProcessTreeOptions } from '../../../src/platform/processes/process-tree.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
+import { completeLines } from '../../kit/complete-lines.js';
 
 /** Starts a plain child, one in a process group of its own, and a daemon that ignores SIGTERM. Each writes its PID. */
 const SCRIPT = `work='echo $$ >> pids; exec sleep 60'
@@ -14,25 +15,19 @@ const SCRIPT = `work='echo $$ >> pids; exec sleep 60'
   sleep 60`;
 
 describe('a program under a guard', () => {
-  let directory: string;
+  const at = useTempDirectory();
   let tree: ProcessTree;
-  const pids = () =>
-    (existsSync(join(directory, 'pids')) ? readFileSync(join(directory, 'pids'), 'utf8') : '')
-      .split('\n')
-      .slice(0, -1)
-      .map(Number);
+  const pids = () => completeLines(at('pids')).map(Number);
   const living = () => pids().filter((pid) => readProcStat(pid) !== null);
   async function start(mode: ProcessTreeOptions['mode']): Promise<void> {
     const outputs = ['ignore', 'ignore'] as const;
-    tree = new ProcessTree({ command: ['sh', '-c', SCRIPT], mode, timeoutMs: null, outputs, directory, timers });
+    tree = new ProcessTree({ command: ['sh', '-c', SCRIPT], mode, timeoutMs: null, outputs, directory: at(), timers });
     await waitFor('three processes', () => living().length === 3);
   }
 
-  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'quorate-tree-'))));
   afterEach(async () => {
     tree.killAfter(0);
     await tree.ended;
-    rmSync(directory, { recursive: true, force: true });
   });
 
   // A command never has a cgroup.

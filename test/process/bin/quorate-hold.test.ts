@@ -1,21 +1,11 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import {
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { SOON_MS } from '../../kit/soon.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 /** The program may be preempted between reading the clock and going to sleep. */
 const OVERSLEEP_SECONDS = 1;
@@ -24,15 +14,14 @@ const LATER_MS = 3000;
 const NOBODY = 65534;
 
 describe('quorate-hold', () => {
-  let dir: string;
+  const at = useTempDirectory();
   let file: string;
   let child: ChildProcessWithoutNullStreams;
   let said: string;
   let complaint: string;
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-hold-'));
-    file = join(dir, 'g.hold');
+    file = at('g.hold');
     [said, complaint] = ['', ''];
     put('1\n');
     const [program, ...words] = launcherFor('quorate-hold').command;
@@ -48,7 +37,6 @@ describe('quorate-hold', () => {
   afterEach(async () => {
     child.kill('SIGKILL');
     await ended();
-    rmSync(dir, { recursive: true });
   });
 
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
@@ -156,12 +144,12 @@ describe('quorate-hold', () => {
     // Root may write everywhere, and other users may not be able to read the directory of the program.
     const isRoot = process.getuid?.() === 0;
     const [program, source = ''] = launcherFor('quorate-hold').command;
-    copyFileSync(source, join(dir, 'program'));
-    chmodSync(dir, 0o555);
-    start(spawn(program, [join(dir, 'program'), file], isRoot ? { uid: NOBODY } : {}));
+    copyFileSync(source, at('program'));
+    chmodSync(at(), 0o555);
+    start(spawn(program, [at('program'), file], isRoot ? { uid: NOBODY } : {}));
     await order(100);
     await waitFor('its words', () => complaint.includes('Permission denied'));
-    chmodSync(dir, 0o777);
+    chmodSync(at(), 0o777);
     await gone();
   });
 

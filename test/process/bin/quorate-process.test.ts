@@ -1,16 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  chmodSync,
-  copyFileSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, copyFileSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
 import { copyAppendOnlyFile } from '../../../src/engines/redis/copy/append-only.js';
@@ -18,6 +7,7 @@ import { openLineCoprocess } from '../../../src/platform/processes/coprocess.js'
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 /** Listens at the address in its arguments, prints the port, and opens the given file for writing (w) or reading (r). */
 const SERVER = `
@@ -28,24 +18,22 @@ const server = require('node:net').createServer().listen(0, host, () => console.
 const TIMEOUT_MS = 5000;
 
 describe('quorate-process', () => {
-  let directory: string;
+  const at = useTempDirectory();
   let children: ChildProcess[];
   let port: number;
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-process-'));
     children = [];
   });
   afterEach(() => {
     for (const child of children) child.kill('SIGKILL');
-    rmSync(directory, { recursive: true });
   });
 
   /** False if this system does not have the address. */
   async function listen(host: string, ...file: string[]): Promise<boolean> {
     const child = spawn(process.execPath, ['-e', SERVER, host, ...file], {
       stdio: ['ignore', 'pipe', 'ignore'],
-      cwd: directory,
+      cwd: at(),
     });
     children.push(child);
     return new Promise((resolve) => {
@@ -74,7 +62,7 @@ describe('quorate-process', () => {
 
   it('dates a snapshot from the end of its save, unless the file was created at another time', async () => {
     await listen('127.0.0.1');
-    const file = join(directory, 'dump.rdb');
+    const file = at('dump.rdb');
     writeFileSync(file, '');
     const createdSeconds = Math.floor(statSync(file).birthtimeMs / 1000);
     const nowSeconds = Math.floor(Date.now() / 1000);
@@ -98,23 +86,20 @@ describe('quorate-process', () => {
     const versionNow = async () => /version=(\S+)/.exec(await askAbout('startup'))?.[1] ?? '';
 
     beforeEach(async () => {
-      file = join(directory, 'redis.conf');
+      file = at('redis.conf');
       await listen('127.0.0.1');
     });
 
     it('reveals the last value of each replication setting, through includes, and nothing else', async () => {
-      writeFileSync(
-        join(directory, 'a.inc'),
-        'MIN-SLAVES-TO-WRITE 2\nrepl-diskless-sync-delay 1\nrequirepass secret\n',
-      );
+      writeFileSync(at('a.inc'), 'MIN-SLAVES-TO-WRITE 2\nrepl-diskless-sync-delay 1\nrequirepass secret\n');
       const lines = [
         'min-replicas-to-write 1',
-        `include "${directory}/*.inc"`,
+        `include "${at()}/*.inc"`,
         'repl-diskless-sync-delay "3"\r',
         '# repl-diskless-sync no',
         'slaveof Db5 6379',
         'min-replicas-max-lag secret',
-        `include ${directory}/secret.conf`,
+        `include ${at()}/secret.conf`,
       ];
       writeFileSync(file, lines.join('\n'));
       expect((await askAbout('startup')).replace(/ version=\S+/, '')).to.equal(
@@ -155,7 +140,7 @@ describe('quorate-process', () => {
   });
 
   it('reads the file that the server has open for writing', async () => {
-    const file = join(directory, 'appendonly.aof.1.incr.aof');
+    const file = at('appendonly.aof.1.incr.aof');
     writeFileSync(file, 'SET a b');
     await listen('127.0.0.1', 'a', file);
     expect(await copy('127.0.0.1')).to.deep.equal({ problem: null, text: 'SET a b' });
@@ -166,7 +151,7 @@ describe('quorate-process', () => {
     ['writes, but not as an append-only file', 'shadow', 'a'],
   ] as const) {
     it(`reads no file that the server ${what}`, async () => {
-      const file = join(directory, name);
+      const file = at(name);
       writeFileSync(file, 'secret');
       await listen('127.0.0.1', flags, file);
       const problem = `process ${children[0]?.pid} writes no append-only file`;
@@ -175,13 +160,13 @@ describe('quorate-process', () => {
   }
 
   it('works only for servers in its allowlist', async () => {
-    const allowed = join(directory, 'allowed');
+    const allowed = at('allowed');
     await listen('127.0.0.1');
     const pid = children[0]?.pid;
     const line = `kill 127.0.0.1:${port} ${pid} ${uptimeAfter(TIMEOUT_MS)}`;
     writeFileSync(allowed, `server 127.0.0.1:${port + 1}\naddress eth0 127.0.0.1/32\n`);
     expect(await ask(line, allowed)).to.equal(`refused 127.0.0.1:${port} is not a configured server on this host`);
-    expect(await ask(line, join(directory, 'missing'))).to.include('missing: No such file');
+    expect(await ask(line, at('missing'))).to.include('missing: No such file');
     writeFileSync(allowed, `server 127.0.0.1:${port}\n`);
     expect(await ask(line, allowed)).to.equal(`done process ${pid} was killed`);
   });
@@ -190,9 +175,9 @@ describe('quorate-process', () => {
     await listen('127.0.0.1');
     expect(await ask(`find 127.0.0.1:${port}`)).to.equal(`done ${children[0]?.pid}`);
     const [perl, program] = launcherFor('quorate-process').command;
-    const readable = join(directory, 'quorate-process');
+    const readable = at('quorate-process');
     copyFileSync(program ?? '', readable);
-    chmodSync(directory, 0o755);
+    chmodSync(at(), 0o755);
     const words = ['--reuid=65534', '--clear-groups', perl, readable];
     const launcher = { name: 'quorate-process', command: ['setpriv', ...words], socket: null } as const;
     const other = openLineCoprocess({ launcher, timers });

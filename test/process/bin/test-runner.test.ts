@@ -1,16 +1,16 @@
 // Real mocha on tiny files. Its output goes to a file, because `.ci/run` would count it as that of these tests.
 
 import { spawnSync } from 'node:child_process';
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { expect } from 'chai';
 import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
 import { ROOT } from '../../../tools/root.js';
 import { runMocha } from '../../../tools/test/mocha.js';
 import type { Mode } from '../../../tools/test/suites.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const HOUR_MS = 3_600_000;
 /** `spend` advances the clock that the plugin reads by an hour, beside which the real time is negligible. */
@@ -23,14 +23,8 @@ const PRELUDE = `
   }`;
 
 describe('mocha under the test runner', () => {
-  let directory = '';
-  const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
-
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'quorate-mocha-'));
-  });
-
-  afterEach(() => rmSync(directory, { recursive: true, force: true }));
+  const at = useTempDirectory();
+  const read = (name: string): string => readFileSync(at(name), 'utf8');
 
   for (const mode of ['serial', 'parallel', 'isolated', 'online'] as const) {
     it(`counts the tests and measures each file with its hooks, in the mode ${mode}`, async () => {
@@ -42,7 +36,7 @@ describe('mocha under the test runner', () => {
       };
       const { failure, tally } = await run(files, mode);
       const isEachAlone = mode === 'isolated' || mode === 'online';
-      expect(failure).to.equal(isEachAlone ? `failures in ${join(directory, 'b.ts')}` : 'exit status 2');
+      expect(failure).to.equal(isEachAlone ? `failures in ${at('b.ts')}` : 'exit status 2');
       expect(tally).to.include({ passed: 2, skipped: 1 });
       expect(tally.failures.map(({ title, error }) => `${title}: ${error.split('\n')[0]}`)).to.deep.equal([
         'third fails: Error: no',
@@ -83,7 +77,7 @@ describe('mocha under the test runner', () => {
     });`;
     const stop = new AbortController();
     const running = run({ a }, 'serial', stop.signal);
-    await waitFor('the server', () => existsSync(join(directory, 'server')), 50_000).finally(() => stop.abort());
+    await waitFor('the server', () => existsSync(at('server')), 50_000).finally(() => stop.abort());
     const { failure, tally } = await running;
     expect([failure, tally.passed, read('cleaned')]).to.deep.equal(['exit status 130', 1, 'yes']);
     await waitFor('the end of the server', () => readProcStat(Number(read('server'))) === null);
@@ -100,7 +94,7 @@ describe('mocha under the test runner', () => {
     });`;
     const stop = new AbortController();
     const running = run({ a }, 'isolated', stop.signal);
-    await waitFor('the server', () => existsSync(join(directory, 'ready'))).finally(() => stop.abort());
+    await waitFor('the server', () => existsSync(at('ready'))).finally(() => stop.abort());
     await running.finally(() => server.close());
     await waitFor('the end of the server', () => spawnSync('pgrep', ['-x', 'redis-server']).status === 1);
     expect([read('ready'), '/run/netns/left'].filter((path) => existsSync(path))).to.deep.equal([]);
@@ -109,12 +103,12 @@ describe('mocha under the test runner', () => {
 
   async function run(sources: Record<string, string>, mode: Mode = 'serial', stop = new AbortController().signal) {
     const files = Object.entries(sources).map(([name, source]) => {
-      writeFileSync(join(directory, `${name}.ts`), PRELUDE + source);
-      return join(directory, `${name}.ts`);
+      writeFileSync(at(`${name}.ts`), PRELUDE + source);
+      return at(`${name}.ts`);
     });
-    const output = openSync(join(directory, 'output'), 'w');
+    const output = openSync(at('output'), 'w');
     try {
-      return await runMocha({ files, mode, isShort: true }, { cwd: ROOT, stop, output, env: { SHARED: directory } });
+      return await runMocha({ files, mode, isShort: true }, { cwd: ROOT, stop, output, env: { SHARED: at() } });
     } finally {
       closeSync(output);
     }

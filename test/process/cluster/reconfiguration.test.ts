@@ -13,14 +13,12 @@ import { startRedis, type RedisProcess } from '../../kit/servers/redis-server.js
 import { waitFor } from '../../kit/wait-for.js';
 
 const HOSTS = [1, 2, 3];
-const WAIT_MS = 30_000;
 const PASSWORD = 'of the monitors';
 
 describe('a running cluster', () => {
   const site = new Site();
   const caches: RedisProcess[] = [];
   const cache = (n: number): string => `${site.address(n)}:6380`;
-  const fileOf = (n: number): string => join(site.dir, `quorate-${n}.yaml`);
   const get = async <T>(n: number, path: string) =>
     (await (await fetch(`http://${site.address(n)}:8379/api/v1/${path}`)).json()) as T;
 
@@ -28,9 +26,9 @@ describe('a running cluster', () => {
   async function reload(n: number, edit: (file: { groups: object[] }) => object): Promise<void> {
     const reloads = () => site.log(n).split('configuration reloaded').length;
     const before = reloads();
-    writeFileSync(fileOf(n), stringify(edit(parse(readFileSync(fileOf(n), 'utf8')))));
+    writeFileSync(site.configFile(n), stringify(edit(parse(readFileSync(site.configFile(n), 'utf8')))));
     site.monitor(n).kill('SIGHUP');
-    await waitFor('the reload', () => reloads() > before, WAIT_MS);
+    await waitFor('the reload', () => reloads() > before);
   }
 
   before(async () => {
@@ -45,7 +43,7 @@ describe('a running cluster', () => {
       const { revision, hosts } = await site.configuration(n);
       return revision === 1 && hosts.every(({ is_live }) => is_live);
     };
-    for (const n of HOSTS) await waitFor('revision 1', () => isFormed(n), WAIT_MS);
+    for (const n of HOSTS) await waitFor('revision 1', () => isFormed(n));
   });
   after(async () => {
     await site.close();
@@ -75,14 +73,10 @@ describe('a running cluster', () => {
     const monitorCache = `MONITOR cache ${site.address(1)} 6380 2`;
 
     const awaitReplica = (port: number) =>
-      waitFor(
-        'both replicas',
-        async () => {
-          const info = await caches[0]?.cli('INFO', 'replication');
-          return [`.2,port=6380,state=online`, `.3,port=${port},state=online`].every((part) => info?.includes(part));
-        },
-        WAIT_MS,
-      );
+      waitFor('both replicas', async () => {
+        const info = await caches[0]?.cli('INFO', 'replication');
+        return [`.2,port=6380,state=online`, `.3,port=${port},state=online`].every((part) => info?.includes(part));
+      });
 
     it('refuses a master whose replica announces the address of an unrelated server', async () => {
       const announce = async (port: number) => {
@@ -123,12 +117,11 @@ describe('a running cluster', () => {
     });
     const program = { name: 'hook', type: 'program', command: ['/bin/true'], events: ['master-changed'] };
     const receivers = () => [{ ...webhook('pager'), secret_file: join(site.dir, 'key') }, webhook('chat'), program];
-    const awaitArrival = (line: string) => waitFor(line, () => arrived.includes(line), WAIT_MS);
+    const awaitArrival = (line: string) => waitFor(line, () => arrived.includes(line));
     const awaitKinds = (...kinds: string[]) =>
       waitFor(
         `the findings "${kinds.join()}" on host 3`,
         async () => (await site.configuration(1)).hosts[2]?.findings.map(({ kind }) => kind).join() === kinds.join(),
-        WAIT_MS,
       );
 
     before(async () => {
@@ -139,9 +132,11 @@ describe('a running cluster', () => {
 
     it('adds those of a file, and names a host that lacks their URLs', async () => {
       for (const n of [1, 2]) await reload(n, (file) => ({ ...file, notifications: receivers() }));
-      const refused = await site.ts(1, 'config', 'apply', fileOf(1));
+      const refused = await site.ts(1, 'config', 'apply', site.configFile(1));
       expect(refused.stderr).to.match(/m3 .*: notifications\.pager\.url: is missing.* systemctl reload quorated/);
-      expect(await site.run(1, 'config', 'apply', fileOf(1), '--force')).to.match(/On m3 .* cannot be sent to chat/);
+      expect(await site.run(1, 'config', 'apply', site.configFile(1), '--force')).to.match(
+        /On m3 .* cannot be sent to chat/,
+      );
       await reload(3, (file) => ({ ...file, notifications: receivers().toReversed() }));
       await awaitKinds();
     });
@@ -200,7 +195,7 @@ describe('a running cluster', () => {
 
   describe('with a watched group', () => {
     const awaitState = (n: number, wanted: GroupDocument['state']) =>
-      waitFor(wanted, async () => (await get<Partial<GroupDocument>>(n, 'groups/web')).state === wanted, WAIT_MS);
+      waitFor(wanted, async () => (await get<Partial<GroupDocument>>(n, 'groups/web')).state === wanted);
 
     it('adds it, changes its settings, and keeps it in a rollback', async () => {
       const rollback = ['config', 'rollback', String((await site.configuration(1)).revision), '--dry-run'];

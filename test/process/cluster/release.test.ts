@@ -1,14 +1,13 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { ROOT } from '../../../tools/root.js';
 import { Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 
 const HOSTS = [1, 2, 3];
 const WAIT_MS = 60_000;
-const INCLUDE = `include ${join(ROOT, 'conf/redis-managed.conf')}`;
 const OWN = {
   'min-replicas-to-write': '0',
   'min-replicas-max-lag': '17',
@@ -34,7 +33,7 @@ describe('ts release, for Redis', () => {
     await site.startServers({ args: ownLines });
     // Host 1 is prepared as by ts setup, with a restart. The others have not restarted since they got the include.
     writeFileSync(`${fileOf(1)}.before-quorate`, readFileSync(fileOf(1)));
-    for (const n of HOSTS) writeFileSync(fileOf(n), `${INCLUDE}\n`, { flag: 'a' });
+    for (const n of HOSTS) writeFileSync(fileOf(n), `${MANAGED}\n`, { flag: 'a' });
     await site.server(1).restart();
     await site.startMonitors(settings);
     await site.settle();
@@ -80,7 +79,7 @@ describe('ts release, for Redis', () => {
 
   describe('when the group was added again, and the host of its master loses power @long', () => {
     before(async () => {
-      for (const n of HOSTS) writeFileSync(fileOf(n), `${INCLUDE}\n`, { flag: 'a' });
+      for (const n of HOSTS) writeFileSync(fileOf(n), `${MANAGED}\n`, { flag: 'a' });
       const servers = site.addresses.join(',');
       const add = () => site.ts(1, 'add', 'group', 'telemetry', '--servers', servers, '--set', 'down_after=5s');
       await waitFor('the addition', async () => (await add()).code === 0, WAIT_MS);

@@ -6,8 +6,6 @@ import { ROOT } from '../../../tools/root.js';
 import { Fleet, explainFailures } from '../../kit/fleet/fleet.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-const WAIT_MS = 30_000;
-
 /** Sends SIGHUP to its own process when that first opens the configuration file. */
 const EARLY_SIGNAL = `const fs = require('node:fs'), { openSync } = fs;
 let isSent = false;
@@ -35,7 +33,7 @@ describe('the arbiter of an application group', () => {
     writeFileSync(fleet.configFile(3), stringify(file));
     fleet.monitors.get(3)?.kill('SIGHUP');
     const isAsked = async () => (await findings()).includes('a change of groups.jobs.servers needs a restart');
-    await waitFor('the finding', isAsked, WAIT_MS);
+    await waitFor('the finding', isAsked);
   });
 
   it('reloads its file if SIGHUP arrives while it starts', async () => {
@@ -45,12 +43,12 @@ describe('the arbiter of an application group', () => {
     const command = [join(ROOT, 'bin/quorated'), '--config', fleet.configFile(3)];
     fleet.monitors.set(3, await fleet.start(3, 'signalled', ['env', `NODE_OPTIONS=--require ${preload}`, ...command]));
     for (const text of ['configuration reloaded', 'started'])
-      await waitFor(text, () => fleet.log(3, 'signalled').includes(`"msg":"${text}"`), WAIT_MS);
+      await waitFor(text, () => fleet.log(3, 'signalled').includes(`"msg":"${text}"`));
   });
 
   it('can then be added as a host', async () => {
     await fleet.run(3, 'jobs', '--', 'sleep', '600');
-    await waitFor('the addition', async () => (await fleet.ts(1, 'add', 'host', fleet.address(3))).code === 0, WAIT_MS);
+    await waitFor('the addition', async () => (await fleet.ts(1, 'add', 'host', fleet.address(3))).code === 0);
     await fleet.settle('jobs');
     expect((await fleet.group(1, 'jobs')).servers).to.have.length(3);
     expect(await findings()).not.to.include('needs a restart');

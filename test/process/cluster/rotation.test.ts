@@ -2,13 +2,12 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync }
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ConfigDocument } from '../../../src/api/config.js';
-import { ROOT } from '../../../tools/root.js';
 import { ts as runTs } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { failedWritesDuring } from '../../kit/process/strict-writer.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { successorOf } from '../../kit/process/successor.js';
+import { MANAGED } from '../../kit/servers/redis-server.js';
 
 const HOSTS = [1, 2, 3];
 const OLD = { secret: 'the secret of last year', password: 'password-of-last-year' };
@@ -18,7 +17,7 @@ describe('ts rotate', () => {
   const site = new Site();
   const fileOf = (n: number, name: string) => join(site.dir, `${name}-${n}`);
   const contentOf = (n: number, name: string) => readFileSync(fileOf(n, name), 'utf8').trim();
-  const ts = (n: number, ...words: string[]) => runTs('--config', join(site.dir, `quorate-${n}.yaml`), ...words);
+  const ts = (n: number, ...words: string[]) => runTs('--config', site.configFile(n), ...words);
   const keyFile = (role: string) => join(site.dir, `${role}.key`);
 
   async function order(n: number, ...words: string[]): Promise<string> {
@@ -78,7 +77,7 @@ describe('ts rotate', () => {
         `requirepass ${OLD.password}`,
         `masterauth ${OLD.password}`,
         'user tester on >tester ~* &* +@all',
-        `include ${join(ROOT, 'conf/redis-managed.conf')}`,
+        MANAGED,
       ],
       cliArgs: ['--no-auth-warning', '--user', 'tester', '--pass', 'tester'],
     });
@@ -159,7 +158,7 @@ describe('ts rotate', () => {
 
   it('leaves a cluster that fails over and restarts, although its files are outdated', async () => {
     await site.server(1).kill('SIGKILL');
-    const master = await successorOf(site, 1, [3]);
+    const master = await site.waitForSuccessor(1, [3]);
     await restartHost(1);
     expect(await site.server(master).cli('SET', 'after', 'rotation')).to.equal('OK');
     for (const n of HOSTS) await waitFor('the write', async () => (await site.server(n).cli('GET', 'after')) !== '');

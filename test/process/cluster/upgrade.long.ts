@@ -14,7 +14,6 @@ import { waitFor } from '../../kit/wait-for.js';
 
 const HOSTS = [1, 2, 3];
 const LEVEL = LEVELS.newest;
-const WAIT_MS = 30_000;
 /** A restarted monitor must get its lease within a tenth of this, even on a busy machine. */
 const GROUP = { down_after: '5s', lease: '30s' };
 
@@ -29,7 +28,7 @@ describe('a rolling upgrade', () => {
     versions.old = await readVersion();
     versions.new = await buildNextRelease(join(bed.dir, 'next'));
     await bed.start({ group: GROUP });
-    await waitFor('the first revision', async () => (await upgrade(1)).feature_level === LEVEL, WAIT_MS);
+    await waitFor('the first revision', async () => (await upgrade(1)).feature_level === LEVEL);
     // The dialler is the lower address, so the monitor of this master has to wait until the others reach it.
     expect((await bed.ts(1, 'switchover', bed.address(3))).code).to.equal(0);
     await bed.settle();
@@ -39,9 +38,8 @@ describe('a rolling upgrade', () => {
 
   const upgrade = async (n: number) => JSON.parse((await bed.ts(n, 'upgrade', '--json')).stdout) as UpgradeDocument;
   const read = (n: number, name: string): string => readFileSync(join(bed.dataDir(n), name), 'utf8');
-  const configFile = (n: number): string => join(bed.dir, `quorate-${n}.yaml`);
   const programOf = (build: Build): string => (build === 'old' ? 'quorated' : join(bed.dir, 'next/bin/quorated'));
-  const start = (n: number, build: Build) => bed.launch(n, programOf(build), ['--config', configFile(n)]);
+  const start = (n: number, build: Build) => bed.launch(n, programOf(build), ['--config', bed.configFile(n)]);
   const stop = async (n: number): Promise<void> => {
     bed.monitor(n).kill('SIGUSR2');
     expect(await bed.monitor(n).ended()).to.equal(0);
@@ -50,11 +48,11 @@ describe('a rolling upgrade', () => {
     for (const n of hosts) {
       await stop(n);
       await start(n, build);
-      await waitFor(`a quorum on ${n}`, async () => (await bed.ts(n, 'check', 'quorum')).code === 0, WAIT_MS);
+      await waitFor(`a quorum on ${n}`, async () => (await bed.ts(n, 'check', 'quorum')).code === 0);
     }
   };
   const awaitState = (state: UpgradeDocument['state']) =>
-    waitFor(`the state ${state}`, async () => (await upgrade(1)).state === state, WAIT_MS);
+    waitFor(`the state ${state}`, async () => (await upgrade(1)).state === state);
   const expectNoFailedWrite = async (work: () => Promise<unknown>): Promise<void> =>
     void expect(await failedWritesDuring({ host: bed.address(3), port: 6379 }, work)).to.deep.equal([]);
 
@@ -102,7 +100,7 @@ describe('a rolling upgrade', () => {
       expect(stdout).to.include(`~ feature_level: ${LEVEL} -> ${NEXT_LEVEL}`);
       expect((await bed.ts(2, 'config', 'rollback', '1')).code).to.equal(0);
       for (const n of HOSTS) {
-        await waitFor('the new format', () => 'records' in JSON.parse(read(n, 'state.json')), WAIT_MS);
+        await waitFor('the new format', () => 'records' in JSON.parse(read(n, 'state.json')));
         expect(read(n, 'feature-level')).to.equal(`${NEXT_LEVEL}\n`);
       }
       await install('new', 3);
@@ -127,7 +125,7 @@ describe('a rolling upgrade', () => {
     await stop(2);
     const files = () => ['state.json', 'state.json.journal', 'feature-level'].map((name) => read(2, name));
     const before = files();
-    const { code, output } = await runToEnd('quorated', '--config', configFile(2));
+    const { code, output } = await runToEnd('quorated', '--config', bed.configFile(2));
     expect(code).to.equal(64);
     expect(output).to.include(`needs feature level ${NEXT_LEVEL}`).and.include('Install the newer version again');
     expect(files()).to.deep.equal(before);
@@ -137,18 +135,14 @@ describe('a rolling upgrade', () => {
     rmSync(bed.dataDir(2), { recursive: true });
     await start(2, 'old');
     const advice = `install Quorate ${versions.new} on ${bed.address(2)}`;
-    for (const n of HOSTS) await waitFor(`the log of ${n}`, () => bed.log(n).includes(advice), WAIT_MS);
+    for (const n of HOSTS) await waitFor(`the log of ${n}`, () => bed.log(n).includes(advice));
     for (const n of HOSTS) {
       for (const command of [['status'], ['show', 'server'], ['check', 'cluster']]) {
         const shown = async () =>
           Object.values(await bed.ts(n, ...command))
             .join(' ')
             .replaceAll(/\s+/g, ' ');
-        await waitFor(
-          `the advice in ts ${command.join(' ')} on ${n}`,
-          async () => (await shown()).includes(advice),
-          WAIT_MS,
-        );
+        await waitFor(`the advice in ts ${command.join(' ')} on ${n}`, async () => (await shown()).includes(advice));
         if (n !== 2) expect(await shown()).not.to.include('start quorated');
       }
     }
@@ -160,7 +154,7 @@ describe('a rolling upgrade', () => {
     const monitor = { address, data_dir: bed.dataDir(4), peers: bed.addresses };
     writeFileSync(file, JSON.stringify({ monitor, groups: [] }));
     await bed.launch(4, 'quorated', ['--config', file]);
-    await waitFor('its start', () => bed.log(4).includes('"msg":"started"'), WAIT_MS);
+    await waitFor('its start', () => bed.log(4).includes('"msg":"started"'));
     const { stderr } = await bed.ts(1, 'add', 'arbiter', address);
     expect(stderr).to.include(`install Quorate ${versions.new} on ${address}`);
     expect((await upgrade(1)).hosts).to.have.length(3);

@@ -3,9 +3,8 @@ import { systemTimers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, freshRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
-import { describeFence } from '../../kit/contract/fence-contract.js';
-import { describeRelease } from '../../kit/contract/release-contract.js';
 import { throughLocalMonitor } from '../../kit/contract/through-local-monitor.js';
+import { describeContracts } from '../../kit/contract/contracts.js';
 
 const fixture: EngineFixture = {
   createEngine: () =>
@@ -21,10 +20,8 @@ const fixture: EngineFixture = {
   stopAll: stopAllRedis,
 };
 
-describeEngine(redisKind, fixture);
+describeContracts(redisKind, fixture, {});
 describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughLocalMonitor(fixture));
-describeFence(redisKind, fixture);
-describeRelease(redisKind, fixture);
 
 function contractServer(server: RedisProcess): ContractServer {
   return {

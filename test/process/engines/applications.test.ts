@@ -168,18 +168,10 @@ describe('application groups', () => {
     const printed = (await fleet.ts(1, 'print', 'haproxy', '--bind', fleet.address(4))).said;
     writeFileSync(file, printed.replace(/^ +(?:user|group|chroot) .*\n/gm, ''));
     const haproxy = await fleet.start(4, 'haproxy', ['/usr/sbin/haproxy', '-db', '-f', file]);
-    const ask = async (port: number, client = 1) =>
-      (
-        await fleet.exec(4, [
-          'curl',
-          '-s',
-          '--noproxy',
-          '*',
-          '--interface',
-          `127.0.5.${100 + client}`,
-          `http://${fleet.address(4)}:${port}/`,
-        ])
-      ).said.split(' ')[0];
+    const ask = async (port: number, client = 1) => {
+      const page = await fleet.curl(4, '--interface', `127.0.5.${100 + client}`, `http://${fleet.address(4)}:${port}/`);
+      return page.split(' ')[0];
+    };
     const askOften = async (port: number, client?: number) =>
       [...new Set(await Promise.all([1, 2, 3, 4].map(() => ask(port, client))))].join();
     await waitFor('the leader', async () => (await askOften(5000)) === fleet.address(1));

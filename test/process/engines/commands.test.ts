@@ -22,24 +22,13 @@ describe('a pair of shared volumes with the engine command', () => {
   before(async () => {
     volumes = new Volumes((fleet = new Fleet()));
     const command = volumes.group['command'] as Record<string, string[]>;
+    const preceded = (verb: string, code: string) => ['sh', '-c', `${code} exec "$@"`, verb, ...(command[verb] ?? [])];
     await fleet.startMonitors((n) => {
-      const check = [
-        'sh',
-        '-c',
-        `[ ! -e ${trap(n)} ] || . ${trap(n)}; exec "$@"`,
-        'check',
-        ...(command['check'] ?? []),
-      ];
+      const check = preceded('check', `[ ! -e ${trap(n)} ] || . ${trap(n)};`);
       const [program = '', ...words] = command['promote'] ?? [];
       symlinkSync(program, promoter(n));
-      const reinit = [
-        'sh',
-        '-c',
-        `sleep 5.2 && rm ${volumes.path(n, 'stray')} && exec "$@"`,
-        'reinit',
-        ...(command['follow'] ?? []),
-      ];
-      const follow = ['sh', '-c', `[ ! -e ${slow()} ] || sleep 0.6; exec "$@"`, 'follow', ...(command['follow'] ?? [])];
+      const reinit = preceded('follow', `sleep 5.2 && rm ${volumes.path(n, 'stray')} &&`);
+      const follow = preceded('follow', `[ ! -e ${slow()} ] || sleep 0.6;`);
       const programs = { ...command, check, follow, reinit, promote: [promoter(n), ...words], timeout: '5s' };
       return [{ ...volumes.group, virtual_addresses: [], command: programs }];
     });
@@ -84,7 +73,7 @@ describe('a pair of shared volumes with the engine command', () => {
     const follows = volumes.path(3 - master, 'follows');
     writeFileSync(slow(), '');
     rmSync(follows);
-    await waitFor('the demotion', () => existsSync(follows), 30_000).finally(() => rmSync(slow()));
+    await waitFor('the demotion', () => existsSync(follows)).finally(() => rmSync(slow()));
     expect(await served()).to.equal(master);
   });
 

@@ -1,25 +1,22 @@
 import { expect } from 'chai';
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readPosition } from '../../../src/engines/galera/position.js';
 import { ROOT } from '../../../tools/root.js';
 import { runCommand } from '../../kit/run-command.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const UUID = '5f2c91d0-0000-11f1-8000-000000000001';
 
 describe('the recorded position of a Galera node', () => {
-  let dir: string;
-  const at = (name: string) => join(dir, name);
+  const at = useTempDirectory();
   const read = () => readPosition(at('position'));
   const record = async (uuid?: string) => {
     if (uuid !== undefined) writeFileSync(at('grastate.dat'), `uuid:    ${uuid}\nseqno:   42\nsafe_to_bootstrap: 1\n`);
-    writeFileSync(at('my.cnf'), `[mysqld]\ndatadir = ${dir}\n`);
+    writeFileSync(at('my.cnf'), `[mysqld]\ndatadir = ${at()}\n`);
     await runCommand(join(ROOT, 'bin/quorate-galera-position'), [at('position'), `--defaults-file=${at('my.cnf')}`]);
     return read();
   };
-  beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), 'quorate-galera-'))));
-  afterEach(() => rmSync(dir, { recursive: true }));
 
   it('is that of grastate.dat, until that file is changed or removed', async () => {
     expect(await record(UUID)).to.deep.equal({ uuid: UUID, seqno: 42, wasLast: true });

@@ -5,7 +5,6 @@ import { countLostWrites } from '../../../tools/local-hosts/writer/writer.js';
 import { waitForEqual } from '../../kit/servers/diverged-writes.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Bed } from '../../kit/process/bed.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 const SESSIONS = "for i = 1, 50000 do redis.call('SET', 'session:' .. i, 'x', 'PX', 4000) end";
 
@@ -29,7 +28,7 @@ describe('three hosts with real servers', () => {
     const writer = bed.writer();
     await waitFor('a first write', () => writer.log.acknowledged.length > 20);
     await bed.server(1).kill('SIGKILL');
-    const master = await successorOf(bed, 1, [3]);
+    const master = await bed.waitForSuccessor(1, [3]);
     await bed.waitForStatus(1, /^down \(refused\)$/, 3);
     const before = writer.log.acknowledged.length;
     await waitFor('writes at the new master', () => writer.log.acknowledged.length > before + 50);
@@ -44,7 +43,7 @@ describe('three hosts with real servers', () => {
 
   it('promotes a replica when the master hangs, and kills the old master before it can wake up as a second one', async () => {
     await bed.server(1).kill('SIGSTOP');
-    await successorOf(bed, 1, [2]);
+    await bed.waitForSuccessor(1, [2]);
     await bed.waitForStatus(1, /^down /, 2);
     await waitFor('the end of the hung server', () => !bed.server(1).isAlive());
     await bed.server(1).restart();
@@ -66,14 +65,14 @@ describe('three hosts with real servers', () => {
       await bed.redis(2, 'CONFIG', 'SET', 'masterauth', 'any');
       await bed.redis(2, 'CLIENT', 'KILL', 'TYPE', 'master');
       await bed.redis(1, 'SET', 'k', 'v');
-      await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');
+      await bed.server(3).waitForValue('k', 'v');
       expect(await bed.redis(2, 'GET', 'k')).to.equal(null);
       for (const n of [1, 2, 3])
         await bed.waitFor('server 3 ahead', n, ({ servers: [, second, third] }) => {
           return (third?.position?.offset ?? 0) > (second?.position?.offset ?? Number.POSITIVE_INFINITY);
         });
       await bed.server(1).kill('SIGKILL');
-      const successor = await successorOf(bed, 1, [2]);
+      const successor = await bed.waitForSuccessor(1, [2]);
       expect(successor).to.be.oneOf(eligible);
       expect(await bed.redis(successor, 'GET', 'k')).to.equal('v');
       await bed.waitForStatus(5 - successor, /^ok$/, 2);
@@ -86,7 +85,7 @@ describe('three hosts with real servers', () => {
 
   it('never promotes a replica without a copy of the data @long', async () => {
     await bed.redis(1, 'SET', 'k', 'v');
-    await waitFor('the key on server 3', async () => (await bed.redis(3, 'GET', 'k')) === 'v');
+    await bed.server(3).waitForValue('k', 'v');
     await bed.redis(1, 'CONFIG', 'SET', 'repl-diskless-sync', 'yes');
     await bed.redis(1, 'CONFIG', 'SET', 'repl-diskless-sync-delay', '600');
     await bed.server(2).kill('SIGKILL');
@@ -131,8 +130,8 @@ describe('three hosts with real servers', () => {
     await master.save();
     for (const n of [2, 3]) await waitForEqual(master, bed.server(n));
     await master.kill('SIGKILL');
-    const successor = bed.server(await successorOf(bed, 1, [2]));
-    await waitFor('the expiry', async () => (await successor.cli('DBSIZE')) === '1', 30_000);
+    const successor = bed.server(await bed.waitForSuccessor(1, [2]));
+    await waitFor('the expiry', async () => (await successor.cli('DBSIZE')) === '1');
     await master.restart();
     await bed.settle();
     expect(bed.log(1).slice(logged)).not.to.include('saving diverged writes');
@@ -143,8 +142,7 @@ describe('three hosts with real servers', () => {
     await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
     await master.save();
     await master.cli('SET', 'unsaved', 'x');
-    for (const n of [2, 3])
-      await waitFor('the write on a replica', async () => (await bed.server(n).cli('GET', 'unsaved')) === 'x');
+    for (const n of [2, 3]) await bed.server(n).waitForValue('unsaved', 'x');
     for (const n of [1, 2, 3]) bed.monitor(n).kill('SIGSTOP');
     await master.restart();
     await waitFor('both replicas wait for a copy', async () => {
@@ -152,19 +150,17 @@ describe('three hosts with real servers', () => {
     });
     expect(await master.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).to.include('2147483647');
     for (const n of [1, 2, 3]) bed.monitor(n).kill('SIGCONT');
-    const successor = await successorOf(bed, 1, [2]);
+    const successor = await bed.waitForSuccessor(1, [2]);
     expect(await bed.server(successor).cli('GET', 'unsaved')).to.equal('x');
     await waitFor('the write on the old master', async () => (await master.cli('GET', 'unsaved')) === 'x', 15_000);
   });
 
   it('keeps a master fenced that restarts from an old snapshot during a pause, and saves its replicas if it is forced', async () => {
     const master = bed.server(1);
-    const awaitValue = (n: number, key: string, value: string) =>
-      waitFor(`${key} on server ${n}`, async () => (await bed.server(n).cli('GET', key)) === value, 30_000);
     await waitFor('a write', async () => (await master.cli('SET', 'k', 'old')) === 'OK');
     await master.save();
     await master.cli('SET', 'k', 'new');
-    for (const n of [2, 3]) await awaitValue(n, 'k', 'new');
+    for (const n of [2, 3]) await bed.server(n).waitForValue('k', 'new');
     expect((await bed.ts(1, 'pause', '--for', '5m', '--reason', 'test')).code).to.equal(0);
     await master.kill('SIGKILL');
     await master.restart();
@@ -175,7 +171,7 @@ describe('three hosts with real servers', () => {
 
     const { code, stderr } = await bed.ts(1, 'failover', bed.address(1), '--force', '--yes');
     expect(code, stderr).to.equal(0);
-    for (const n of [2, 3]) await awaitValue(n, 'k', 'old');
+    for (const n of [2, 3]) await bed.server(n).waitForValue('k', 'old');
     const { stdout } = await bed.ts(1, 'lost', 'list');
     for (const n of [2, 3]) expect(stdout).to.include(bed.address(n));
     await bed.ts(1, 'resume');

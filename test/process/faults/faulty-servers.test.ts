@@ -1,14 +1,12 @@
 import { expect } from 'chai';
-import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect, createServer as createTcpServer } from 'node:net';
-import { join } from 'node:path';
-import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { startRedis } from '../../kit/servers/redis-server.js';
 import { masterReplies, serverInfo, startRedisStub } from '../../kit/servers/redis-stub.js';
 import { Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { startSentinel } from '../../kit/servers/redis-sentinel.js';
 
 type Cleanup = () => unknown;
 
@@ -43,12 +41,8 @@ describe('a server that cannot be supervised', () => {
     cleanups.push(() => server.close().closeAllConnections());
   };
   const sentinel = async () => {
-    const file = join(site.dir, 'a-sentinel.conf');
-    writeFileSync(file, `port 6379\nbind ${site.address(3)}\ndir ${site.dir}\n`);
-    const logFile = join(site.dir, 'a-sentinel.log');
-    const launch = { name: 'sentinel', command: 'redis-sentinel', args: [file], cwd: site.dir, logFile };
-    const handle = await startProcess({ launch, timers });
-    cleanups.push(() => handle.stop(2000));
+    const server = await startSentinel(site.address(3), 6379);
+    cleanups.push(() => server.stop());
   };
   const tooOld = async () => {
     const info = serverInfo({ redis_version: '5.0.14' });

@@ -9,9 +9,7 @@ describe('manual recovery when Quorate cannot decide', () => {
   let site: Site;
 
   const write = (n: number, key: string) =>
-    waitFor(`server ${n} takes a write`, async () => (await site.server(n).cli('SET', key, 'x')) === 'OK', 30_000);
-  const awaitKey = (n: number, key: string) =>
-    waitFor(`${key} on server ${n}`, async () => (await site.server(n).cli('GET', key)) === 'x', 30_000);
+    waitFor(`server ${n} takes a write`, async () => (await site.server(n).cli('SET', key, 'x')) === 'OK');
 
   async function cutPower(...hosts: number[]): Promise<void> {
     for (const n of hosts) site.monitor(n).kill('SIGKILL');
@@ -37,7 +35,7 @@ describe('manual recovery when Quorate cannot decide', () => {
   it('ts failover --force promotes a replica that has started from its append-only file', async () => {
     await write(1, 'old');
     for (const n of [2, 3]) {
-      await awaitKey(n, 'old');
+      await site.server(n).waitForValue('old', 'x');
       const isLogging = async () =>
         /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await site.server(n).cli('INFO'));
       await waitFor(`the append-only file of server ${n}`, isLogging);
@@ -49,7 +47,7 @@ describe('manual recovery when Quorate cannot decide', () => {
     const { stdout, stderr } = await site.ts(2, 'failover', site.address(3), '--force', '--yes');
     expect(stdout, stderr).to.include(`${site.address(3)}:6379 is the master now`);
     await write(3, 'new');
-    await awaitKey(2, 'new');
+    await site.server(2).waitForValue('new', 'x');
     expect(await site.server(3).cli('GET', 'old')).to.equal('x');
     expect((await site.ts(2, 'lost', 'list')).stdout).to.include(site.address(2));
   });

@@ -2,7 +2,6 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Bed } from '../../kit/process/bed.js';
-import { successorOf } from '../../kit/process/successor.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 describe('a redis.conf that another program changes', () => {
@@ -62,7 +61,7 @@ describe('a redis.conf that another program changes', () => {
   it('gets its role and its fence back after a template has replaced it', async () => {
     const template = textOf(2).replace(/^(?:include|replicaof|min-replicas|repl-diskless).*\n/gm, '');
     await bed.server(1).kill('SIGKILL');
-    const master = await successorOf(bed, 1, [2]);
+    const master = await bed.waitForSuccessor(1, [2]);
     const replica = 5 - master;
     await waitFor('the other replica', async () => textOf(replica).includes(`replicaof ${bed.address(master)} `));
     for (const n of [master, replica]) {

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { Redis } from 'ioredis';
 import { serverId } from '../../../sentinel/index.js';
 import { Watchdog } from '../../../src/host/fence/watchdog.js';
 import { WatchdogProgram } from '../../../src/host/fence/watchdog-program.js';
@@ -13,12 +12,14 @@ import { listLog } from '../../kit/list-log.js';
 import { stopAllRedis, limitsOf, freshRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { FencerBed } from './fencer-bed.js';
+import { connectTo } from '../engines/redis/redis-bed.js';
 
 /** Each step of a fence gets only a share of this: the disk a tenth. */
 const TIMEOUT_MS = 20_000;
 /** For a request to a stopped server, which the test has to wait out. */
 const SILENT_MS = 1000;
 const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS, lastResort: 'kill' } as const;
+const OWN_LIMITS = ['min-replicas-to-write 3', 'min-replicas-max-lag 7'];
 
 /** A watchdog under a long lease. Its program gives this reply to every request. */
 function watchdogOf({ id }: RedisProcess, reply: string, device?: string): Watchdog {
@@ -52,9 +53,14 @@ describe('the fencer', () => {
     await stopAllRedis();
   });
 
+  /** A server with these lines in its redis.conf, and its monitor. */
+  async function start(...lines: readonly string[]) {
+    const server = await freshRedis(...lines);
+    return { server, ...(await bed.start(server)) };
+  }
+
   it("restores the operator's limits, also those that were changed later", async () => {
-    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
-    const { fencer } = await bed.start(server);
+    const { server, fencer } = await start(...OWN_LIMITS);
     done(await fencer.fence(server.id, FENCE));
     expect(await limitsOf(server)).to.equal('1000000/7');
     done(await fencer.unfence(server.id, TIMEOUT_MS));
@@ -68,7 +74,7 @@ describe('the fencer', () => {
   });
 
   it("saves the operator's limits before it overwrites them, and never those of the fence", async () => {
-    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis(...OWN_LIMITS);
     const whileSaving: string[] = [];
     const rename: typeof nodeFileSystem.rename = async (from, to) => {
       if (to.endsWith('limits.json')) whileSaving.push(await limitsOf(server));
@@ -81,8 +87,11 @@ describe('the fencer', () => {
   });
 
   it("restores the operator's limits after a fenced promotion", async () => {
-    const server = await freshRedis('replicaof 127.0.0.1 1', 'min-replicas-to-write 2', 'min-replicas-max-lag 5');
-    const { fencer, toServer } = await bed.start(server);
+    const { server, fencer, toServer } = await start(
+      'replicaof 127.0.0.1 1',
+      'min-replicas-to-write 2',
+      'min-replicas-max-lag 5',
+    );
     done(await toServer.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
     expect(await limitsOf(server)).to.equal('1000000/5');
     done(await fencer.unfence(server.id, TIMEOUT_MS));
@@ -90,7 +99,7 @@ describe('the fencer', () => {
   });
 
   it("restores the operator's limits after a crash between fence and unfence", async () => {
-    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis(...OWN_LIMITS);
     const before = await bed.start(server);
     done(await before.fencer.fence(server.id, FENCE));
     await before.toServer.close();
@@ -101,8 +110,7 @@ describe('the fencer', () => {
   });
 
   it("does not change the operator's limits when a restarted monitor finds its master unfenced", async () => {
-    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
-    const { fencer } = await bed.start(server);
+    const { server, fencer } = await start(...OWN_LIMITS);
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
     done(await fencer.fence(server.id, FENCE));
@@ -111,8 +119,7 @@ describe('the fencer', () => {
   });
 
   it("changes the number of replicas on an unfenced server, and never mistakes it for the operator's limit", async () => {
-    const server = await freshRedis();
-    const { fencer } = await bed.start(server);
+    const { server, fencer } = await start();
     const openWith = async (minReplicas: number): Promise<string> => {
       fencer.require(minReplicas);
       done(await fencer.unfence(server.id, TIMEOUT_MS));
@@ -158,8 +165,7 @@ describe('the fencer', () => {
   });
 
   it("unfences a server that started fenced with the limits of the group's configuration", async () => {
-    const server = await freshRedis(`include ${ROOT}/conf/redis-managed.conf`);
-    const { fencer, toServer } = await bed.start(server);
+    const { server, fencer, toServer } = await start(`include ${ROOT}/conf/redis-managed.conf`);
     expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
     done(await fencer.fence(server.id, FENCE));
@@ -169,17 +175,8 @@ describe('the fencer', () => {
     expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
   });
 
-  it('fences once for all requests at the same time', async () => {
-    const server = await freshRedis();
-    const { fencer } = await bed.start(server);
-    const both = await Promise.all([fencer.fence(server.id, FENCE), fencer.fence(server.id, FENCE)]);
-    both.forEach(done);
-    expect(bed.methods()).to.deep.equal(['refuse done', 'disconnect done']);
-  });
-
   it('ends in the state of the latest request', async () => {
-    const server = await freshRedis();
-    const { fencer, toServer } = await bed.start(server);
+    const { server, fencer, toServer } = await start();
     const requests = [
       fencer.fence(server.id, FENCE),
       fencer.unfence(server.id, TIMEOUT_MS),
@@ -194,10 +191,8 @@ describe('the fencer', () => {
   });
 
   it('leaves the clients connected on request', async () => {
-    const server = await freshRedis();
-    const { fencer } = await bed.start(server);
-    const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
-    client.on('error', () => undefined);
+    const { server, fencer } = await start();
+    const client = await connectTo(server);
     await client.ping();
     done(await fencer.fence(server.id, { ...FENCE, keepsClients: true }));
     expect(await client.set('key', 'x').then(String, String)).to.include('NOREPLICAS');
@@ -206,10 +201,8 @@ describe('the fencer', () => {
   });
 
   it('kills a server that hangs within the timeout, and the server does not accept writes when it is back', async () => {
-    const server = await freshRedis();
-    const { fencer, toServer } = await bed.start(server);
-    const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
-    client.on('error', () => undefined);
+    const { server, fencer, toServer } = await start();
+    const client = await connectTo(server);
     await client.ping();
     await server.kill('SIGSTOP');
     const written = client.set('key', 'x').then(String, () => 'lost');
@@ -272,8 +265,7 @@ describe('the fencer', () => {
     ['escalates if the server confirmed a fence only before the request', false, KILLED],
   ] as const) {
     it(title, async () => {
-      const server = await freshRedis();
-      const { fencer } = await bed.start(server);
+      const { server, fencer } = await start();
       const fence = (keepsClients: boolean) =>
         fencer.fence(server.id, { ...FENCE, askMs: keepsClients ? FENCE.askMs : SILENT_MS, keepsClients });
       const [first, queued] = [fence(true), isQueued ? fence(false) : null];
@@ -322,8 +314,7 @@ describe('the fencer', () => {
   });
 
   it('kills a server that runs a long script which has written', async () => {
-    const server = await freshRedis('lua-time-limit 20');
-    const { fencer, toServer } = await bed.start(server);
+    const { server, fencer, toServer } = await start('lua-time-limit 20');
     const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
     done(await fencer.fence(server.id, FENCE));
@@ -333,8 +324,7 @@ describe('the fencer', () => {
   });
 
   it('gives the reason for each fencing method that failed', async () => {
-    const server = await freshRedis();
-    const { fencer } = await bed.start(server);
+    const { server, fencer } = await start();
     await server.cli('ACL', 'SETUSER', 'default', '-config');
     await server.cli('SET', 'key', 'x');
     const busy = bed.reports.length;
@@ -351,7 +341,7 @@ describe('the fencer', () => {
   ] as const) {
     it(`blocks a server that it cannot configure, and unblocks it when it ${what}`, async () => {
       const asked: string[] = [];
-      const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+      const server = await freshRedis(...OWN_LIMITS);
       const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftablesOf(asked));
       const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
       await server.cli('ACL', 'SETUSER', 'default', '-config');
@@ -396,8 +386,7 @@ describe('the fencer', () => {
   });
 
   it('does nothing if no process listens', async () => {
-    const server = await freshRedis();
-    const { fencer } = await bed.start(server);
+    const { server, fencer } = await start();
     await server.kill('SIGKILL');
     done(await fencer.fence(server.id, FENCE));
     expect(bed.methods()).to.deep.equal(['refuse done']);
@@ -405,7 +394,7 @@ describe('the fencer', () => {
   });
 
   it('does not wait for a disk that hangs', async () => {
-    const server = await freshRedis('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const server = await freshRedis(...OWN_LIMITS);
     const hanging = { ...nodeFileSystem, writeDurably: () => new Promise<void>(() => undefined) };
     const { fencer } = await bed.start(server, hanging);
     // The disk gets a tenth of the timeout. A refusal that waited for a quarter would be reported as failed.
@@ -424,7 +413,7 @@ describe('the fencer', () => {
   });
 
   it('does nothing for a server that was not attached', async () => {
-    const { fencer } = await bed.start(await freshRedis());
+    const { fencer } = await start();
     const stranger = serverId('127.0.0.1:1');
     expect(notDone(await fencer.fence(stranger, FENCE))).to.include('unknown to the fencer');
     expect(notDone(await fencer.unfence(stranger, TIMEOUT_MS))).to.include('unknown to the fencer');

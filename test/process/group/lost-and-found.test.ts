@@ -6,8 +6,7 @@ import { DEBIAN_SETTINGS } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../../kit/process/site.js';
-import { keysIn } from '../../kit/servers/diverged-writes.js';
-import { successorOf } from '../../kit/process/successor.js';
+import { keysIn, waitForLink } from '../../kit/servers/diverged-writes.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
@@ -46,7 +45,7 @@ describe('a returning master with writes that no other server has', () => {
     const pairs = Array.from({ length: LONELY_KEYS }, (_, n) => [`lonely:${n + 1}`, String(n + 1)]);
     expect(await master.cli('MSET', ...pairs.flat())).to.equal('OK');
     await master.kill('SIGKILL');
-    await successorOf(site, 1, [2]);
+    await site.waitForSuccessor(1, [2]);
   }
 
   async function lost(): Promise<readonly (Manifest & { readonly monitor: string })[]> {
@@ -88,11 +87,7 @@ describe('a returning master with writes that no other server has', () => {
     site.monitor(1).kill('SIGKILL');
     await site.monitor(1).ended();
     await site.server(1).restart();
-    await waitFor(
-      'a replica again',
-      async () => (await site.server(1).cli('INFO', 'replication')).includes('master_link_status:up'),
-      20_000,
-    );
+    await waitForLink(site.server(1));
     const kept = (await site.ts(2, 'lost', 'list', '--json')).stdout;
     expect(JSON.parse(kept)).to.have.nested.property('lost[0].server', `${site.address(1)}:6379`);
   });
@@ -102,7 +97,7 @@ describe('a returning master with writes that no other server has', () => {
     await site.run(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
     await site.settle();
     await site.server(2).kill('SIGKILL');
-    await successorOf(site, 2, [1]);
+    await site.waitForSuccessor(2, [1]);
     rmSync(join(site.server(2).dir, 'appendonlydir'), { recursive: true });
     await site.server(2).restart();
     await site.settle();
@@ -120,7 +115,7 @@ describe('a returning master with writes that no other server has', () => {
       await waitFor('a write', async () => (await site.server(dying).cli('SET', `before:${crash}`, 'x')) === 'OK');
       expect(await site.server(dying).cli('WAIT', '2', '5000')).to.equal('2');
       await site.server(dying).restart();
-      await successorOf(site, dying, [2]);
+      await site.waitForSuccessor(dying, [2]);
       await site.settle();
     }
     expect(await lost()).to.deep.equal([]);

@@ -1,13 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { stringify } from 'yaml';
 import { runCommand } from '../../kit/run-command.js';
 import { readText } from '../../kit/source/source-tree.js';
 import { dashboardQueries } from '../../unit/ports/metrics/dashboard-queries.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('the Grafana dashboard', () => {
+  const at = useTempDirectory();
+
   it('uses only metrics that are listed in docs/reference/metrics.md', () => {
     const documented = [...readText('docs/reference/metrics.md').matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].flatMap(
       ([, name = '', kind]) => (kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((end) => name + end) : [name]),
@@ -20,13 +21,8 @@ describe('the Grafana dashboard', () => {
   it('has valid PromQL queries', async () => {
     const rules = dashboardQueries({ group: 'telemetry', range: '1h' }).map((expr) => ({ record: 'panel', expr }));
     expect(rules).to.have.length.above(10);
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-dashboard-'));
-    const file = join(directory, 'rules.yml');
+    const file = at('rules.yml');
     writeFileSync(file, stringify({ groups: [{ name: 'dashboard', rules }] }));
-    try {
-      await runCommand('promtool', ['check', 'rules', file]);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+    await runCommand('promtool', ['check', 'rules', file]);
   });
 });

@@ -2,13 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { stringify } from 'yaml';
-import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { readText } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { dashboardQueries } from '../../unit/ports/metrics/dashboard-queries.js';
 import { Site } from '../../kit/process/site.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 const LISTEN = '127.0.5.9:9090';
 /** Time between two points of a panel. */
@@ -16,22 +13,18 @@ const STEP = '500ms';
 
 describe('Prometheus with the shipped alerts and dashboard', () => {
   let site: Site;
-  let prometheus: ProcessHandle | null = null;
 
   before(async () => {
     site = new Site();
     await site.startServers();
     await site.startMonitors({ notifications: [{ name: 'hook', type: 'program', command: ['/bin/true'] }] });
     await site.settle();
-    prometheus = await startPrometheus();
+    await startPrometheus();
     await waitFor('two scrapes of every monitor', async () => (await query(`up offset ${STEP} == 1`)).length === 3);
   });
-  after(async () => {
-    await prometheus?.stop(3000);
-    await site.close();
-  });
+  after(() => site.close());
 
-  async function startPrometheus(): Promise<ProcessHandle> {
+  async function startPrometheus(): Promise<void> {
     const rules = readText('conf/prometheus/quorate.rules.yml').replaceAll(/\bfor: \w+/g, 'for: 1s');
     writeFileSync(join(site.dir, 'quorate.rules.yml'), rules);
     const targets = site.addresses.map((address) => `${address}:8379`);
@@ -44,9 +37,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
     writeFileSync(file, stringify(config));
     const data = join(site.dir, 'prometheus');
     const args = [`--config.file=${file}`, `--storage.tsdb.path=${data}`, `--web.listen-address=${LISTEN}`];
-    const logFile = join(site.dir, 'prometheus.log');
-    const launch = { name: 'prometheus', command: '/usr/bin/prometheus', args, cwd: site.dir, logFile };
-    return await startProcess({ launch, timers });
+    await site.startProgram('prometheus', '/usr/bin/prometheus', args);
   }
 
   it('fires an alert when the master is killed', async () => {
@@ -57,7 +48,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
   });
 
   it('has data for every panel after a failover', async () => {
-    await successorOf(site, 1, [2]);
+    await site.waitForSuccessor(1, [2]);
     const queries = dashboardQueries({ group: 'telemetry', range: '1m', step: STEP });
     for (const each of queries) await waitFor(each, async () => (await plot(each)).length > 0);
   });

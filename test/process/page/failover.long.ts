@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { Bed } from '../../kit/process/bed.js';
 import { startBrowser } from '../../kit/browser.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 describe('a failover, watched on the live page of another host', () => {
   let bed: Bed;
@@ -26,7 +25,7 @@ describe('a failover, watched on the live page of another host', () => {
   it('appears without a reload, with each step', async () => {
     await page.waitForSelector('text=telemetry is healthy.');
     await bed.server(1).kill('SIGKILL');
-    await showsMaster(bed.address(await successorOf(bed, 1, [3])));
+    await showsMaster(bed.address(await bed.waitForSuccessor(1, [3])));
     await page.waitForSelector('text=Failover completed in');
     expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
     await page.waitForSelector('text=telemetry has failed over and accepts writes; its server on m1 is down.');

@@ -34,6 +34,11 @@ describe('the live page', () => {
     await page.waitForSelector('h1');
   };
   const title = () => page.textContent('h1');
+  const logIn = async (secret: string) => {
+    await page.fill('[name=user]', 'alice');
+    await page.fill('[name=secret]', secret);
+    await page.keyboard.press('Enter');
+  };
 
   it('shows a healthy group immediately, without console errors', async () => {
     await open();
@@ -142,15 +147,10 @@ describe('the live page', () => {
     await page.click('summary');
     await page.click('text=Switch over to 10.0.0.6');
     await page.waitForSelector('text=/10.0.0.6:6379 would become the master, .* none would be lost/');
-    const submit = async (secret: string) => {
-      await page.fill('[name=user]', 'alice');
-      await page.fill('[name=secret]', secret);
-      await page.keyboard.press('Enter');
-    };
-    await submit('a wrong one');
+    await logIn('a wrong one');
     await page.waitForSelector('text=/Failed: .*signature does not match/');
     expect(bed.supervisor.requests).to.deep.equal([]);
-    await submit('correct horse battery');
+    await logIn('correct horse battery');
     await page.waitForSelector('text=Done: the order is set');
     const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
@@ -163,11 +163,6 @@ describe('the live page', () => {
     const key = generateKey('oncall');
     bed.supervisor.policy = { anonymous: 'deny', keys: [accessKeyOf(key, 'operate')] };
     await page.goto(`http://${bed.host}:${bed.server.port}/`);
-    const logIn = async (secret: string) => {
-      await page.fill('[name=user]', 'alice');
-      await page.fill('[name=secret]', secret);
-      await page.keyboard.press('Enter');
-    };
     await logIn(keyText(generateKey('oncall')));
     await page.waitForSelector('text=/Failed: the signature does not match the access key/');
     await logIn(keyText(key));

@@ -4,9 +4,8 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { expect } from 'chai';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { parseHolder } from '../../../src/store/lock.js';
-import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { ROOT } from '../../../tools/root.js';
 import { runToEnd } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
@@ -30,9 +29,7 @@ describe('the main process of a container', function () {
   function start(n: number, ...words: string[]): Promise<ProcessHandle> {
     const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), '--token-file', tokenFile()];
     const args = [...words, ...config(n), ...host, '--server-config', join(site.server(n).dir, 'redis.conf')];
-    const command = join(ROOT, 'bin/quorate-container');
-    const launch = { name: `container ${n}`, command, args, cwd: site.dir, logFile: site.logFile(n) };
-    return startProcess({ launch, timers });
+    return site.launch(n, 'quorate-container', args);
   }
 
   function eventually(n: number, what: string, condition: () => boolean | Promise<boolean>): Promise<void> {

@@ -9,17 +9,8 @@ import { readText } from '../../kit/source/source-tree.js';
 
 const PAGE = readText('sentinel/README.md');
 const STRICT = ['--strict', '--exactOptionalPropertyTypes', '--noUncheckedIndexedAccess', '--noUnusedLocals'];
-const TARGET = [
-  '--target',
-  'es2023',
-  '--module',
-  'nodenext',
-  '--types',
-  'node',
-  '--noEmit',
-  '--skipLibCheck',
-  '--ignoreConfig',
-];
+const TARGET = ['--target', 'es2023', '--module', 'nodenext', '--types', 'node'];
+const CHECK_ONLY = ['--noEmit', '--skipLibCheck', '--ignoreConfig'];
 
 describe('the example in the README of the core', () => {
   let dir: string;
@@ -41,6 +32,6 @@ describe('the example in the README of the core', () => {
   });
 
   it('type-checks', () => {
-    expect(run('node_modules/typescript/bin/tsc', ...STRICT, ...TARGET, 'example.ts')).to.equal('');
+    expect(run('node_modules/typescript/bin/tsc', ...STRICT, ...TARGET, ...CHECK_ONLY, 'example.ts')).to.equal('');
   });
 });

@@ -1,7 +1,5 @@
 import { expect } from 'chai';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { startCluster, type Cluster } from '../../../tools/local-hosts/cluster.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { PORTS } from '../../../tools/local-hosts/free-ports.js';
@@ -11,34 +9,30 @@ import { roleObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { longestGapMs } from '../../../tools/local-hosts/writer/write-log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { redisSentinelKind } from '../../../tools/bench/redis-sentinel.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const ADDRESSES = ['127.0.43.1', '127.0.43.2', '127.0.43.3'];
 const path = process.env['PATH'] ?? '';
 
 /** Uses Redis's own Sentinel as the monitor, because this tests only the demo cluster and its client, not Quorate. */
 describe('demo cluster', () => {
-  let dir = '';
+  const at = useTempDirectory('demo cluster ');
   let cluster: Cluster | undefined;
 
   const start = async (redisLines: readonly string[] = []) =>
     await startCluster({
       group: 'telemetry',
       addresses: ADDRESSES,
-      dir,
+      dir: at(),
       downAfterMs: 5000,
       redisLines,
       monitor: redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path }) }),
       timers,
     });
 
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'demo cluster '));
-  });
-
   afterEach(async () => {
     await cluster?.close();
     cluster = undefined;
-    rmSync(dir, { recursive: true, force: true });
   });
 
   it('replicates, survives the loss of its master, and rejoins the old master @long', async () => {

@@ -9,17 +9,8 @@ describe('the demo with PostgreSQL', () => {
   it('runs the tour, loses no write at the switchover, and leaves nothing behind', () => {
     const dir = join(tmpdir(), `quorate-postgres-tour-${process.pid}`);
     const hosts = '127.0.46.5,127.0.46.6,127.0.46.7';
-    const args = [
-      join(ROOT, 'bin', 'demo'),
-      '--engine',
-      'postgres',
-      '--tour',
-      '--json',
-      '--dir',
-      dir,
-      '--hosts',
-      hosts,
-    ];
+    const tour = [join(ROOT, 'bin', 'demo'), '--engine', 'postgres', '--tour', '--json'];
+    const args = [...tour, '--dir', dir, '--hosts', hosts];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 240_000 });
     expect(status, stderr).to.equal(0);
     const { steps } = JSON.parse(stdout) as { steps: { name: string; figures: Record<string, number> }[] };

@@ -66,9 +66,9 @@ describe('three monitors that replace redis-sentinel', () => {
     await redis.set('after', '2');
     const now = await newMaster(1, site.server(1).id);
     expect(await redis.mget('before', 'after')).to.deep.equal(['1', '2']);
-    await site.waitForAddress(now, ALL);
+    await site.waitForAddress(now);
     await site.server(1).restart();
-    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    await site.waitForAcquaintance();
   });
 
   it('switch over by SENTINEL FAILOVER without losing a write', async () => {
@@ -86,19 +86,8 @@ describe('three monitors that replace redis-sentinel', () => {
     await waitFor('first writes', () => acknowledged > 50);
     // A monitor that has just recovered may still be busy.
     await waitFor('SENTINEL FAILOVER to be carried out', async () => {
-      const args = [
-        '-h',
-        site.address(3),
-        '-p',
-        '26379',
-        '-a',
-        PASSWORD,
-        '--no-auth-warning',
-        'SENTINEL',
-        'FAILOVER',
-        MASTER_NAME,
-      ];
-      const answer = (await runCommand('redis-cli', args)).trim();
+      const login = ['-h', site.address(3), '-p', '26379', '-a', PASSWORD, '--no-auth-warning'];
+      const answer = (await runCommand('redis-cli', [...login, 'SENTINEL', 'FAILOVER', MASTER_NAME])).trim();
       expect(answer).to.match(/^(OK|INPROG Failover already in progress)$/);
       return answer === 'OK';
     });
@@ -107,10 +96,10 @@ describe('three monitors that replace redis-sentinel', () => {
     await waitFor('writes at the new master', () => acknowledged > before + 50);
     isOver = true;
     await writing;
-    await site.waitForAddress(now, ALL);
+    await site.waitForAddress(now);
     const keys = await redis.dbsize();
     expect(keys).to.equal(acknowledged);
-    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    await site.waitForAcquaintance();
   });
 });
 
@@ -123,9 +112,9 @@ describe('quorated in place of redis-sentinel', () => {
     await site.migrate((n) => ({ address: site.address(1), port: 26378 + n }));
     await site.server(1).kill('SIGKILL');
     await waitFor('another master', async () => /5\.[23]:6379/.test(await site.master(3)), 15_000);
-    await site.waitForAddress(await site.master(3), ALL);
+    await site.waitForAddress(await site.master(3));
     await site.server(1).restart();
-    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    await site.waitForAcquaintance();
   });
 
   it('refuses a sentinel.conf, and explains how to convert it', async () => {

@@ -1,8 +1,6 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askRedis } from '../../../tools/local-hosts/redis-client.js';
-import { startProcess } from '../../../tools/local-hosts/process-handle.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../../kit/process/programs.js';
@@ -46,22 +44,19 @@ export class SentinelSite extends Site {
   async migrate(endpointOf = (n: number): Endpoint => ({ address: this.address(n), port: 26379 })): Promise<void> {
     const hosts = ALL.map((n) => ({ n, conf: this.writeConf(n, endpointOf(n)) }));
     await this.startServers();
-    for (const { n, conf } of hosts) {
-      const launch = { name: `redis-sentinel ${n}`, command: 'redis-sentinel', args: [conf], cwd: this.dir };
-      this.adopt(n, await startProcess({ launch: { ...launch, logFile: `${conf}.log` }, timers }));
-    }
-    await this.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    for (const { n, conf } of hosts) await this.launch(n, '/usr/bin/env', ['redis-sentinel', conf]);
+    await this.waitForAcquaintance();
     for (const n of ALL) await this.monitor(n).stop(3000);
     writeFileSync(join(this.dir, 'secret'), 'sixteen characters and more', { mode: 0o600 });
     for (const { n, conf } of hosts) {
       appendFileSync(join(this.server(n).dir, 'redis.conf'), `${MANAGED}\n`);
-      const file = join(this.dir, `quorate-${n}.yaml`);
+      const file = this.configFile(n);
       const { stdout } = await ts('print', 'config', conf);
       const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${8378 + n}\n  password: ${PASSWORD}\n`;
       writeFileSync(file, stdout.replace('monitor:\n', `monitor:\n${own}`), { mode: 0o600 });
       await this.launch(n, 'quorated', ['--config', file]);
     }
-    await this.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    await this.waitForAcquaintance();
     // A monitor is listed as soon as it responds, but votes only once it has the state of the group.
     for (const n of ALL) {
       const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).startsWith('OK 3 ');
@@ -90,28 +85,26 @@ export class SentinelSite extends Site {
     return Array.isArray(address) ? address.join(':') : 'none';
   }
 
-  /** Waits until each of these monitors names this server as the master. */
-  async waitForAddress(server: string, seenBy: readonly number[]): Promise<void> {
-    for (const n of seenBy) {
+  /** Waits until each monitor names this server as the master. */
+  async waitForAddress(server: string): Promise<void> {
+    for (const n of ALL) {
       await waitFor(`${server} as master, by monitor ${n}`, async () => (await this.master(n)) === server);
     }
   }
 
-  /** Waits until each of these monitors knows this number of other monitors and replicas without a problem. */
-  async waitForAcquaintance(seenBy: readonly number[], { others, replicas }: { others: number; replicas: number }) {
-    for (const n of seenBy) {
+  /** Waits until each monitor knows both other monitors and both replicas without a problem. */
+  async waitForAcquaintance(): Promise<void> {
+    for (const n of ALL) {
       let shown = '';
       const isKnown = async () => {
         const [found, following] = await Promise.all([this.records(n, 'SENTINELS'), this.records(n, 'REPLICAS')]);
         shown = [...found, ...following].map(({ ip, port, flags }) => `${ip}:${port} ${flags}`).join(', ');
         const isWell = following.every(({ flags, 'master-link-status': link }) => flags === 'slave' && link === 'ok');
         const areLive = found.every(({ flags }) => flags === 'sentinel');
-        return isWell && areLive && found.length === others && following.length === replicas;
+        return isWell && areLive && found.length === 2 && following.length === 2;
       };
       await waitFor('acquaintance', isKnown).catch((cause: unknown) => {
-        throw new Error(`monitor ${n} does not know ${others} monitors and ${replicas} replicas, but: ${shown}`, {
-          cause,
-        });
+        throw new Error(`monitor ${n} does not know both monitors and both replicas, but: ${shown}`, { cause });
       });
     }
   }

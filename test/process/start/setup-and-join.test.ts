@@ -89,15 +89,8 @@ describe('a cluster that is made with ts setup and ts join', () => {
     // Redis remembers the path of its file, and root could write any other.
     const { dir } = site.server(5);
     renameSync(dir, `${dir}.moved`);
-    const words = [
-      'setup',
-      '--yes',
-      '--server-config',
-      `${dir}.moved/redis.conf`,
-      ...config(5),
-      '--address',
-      site.address(5),
-    ];
+    const host = [...config(5), '--address', site.address(5)];
+    const words = ['setup', '--yes', '--server-config', `${dir}.moved/redis.conf`, ...host];
     const { code, stderr } = await ts(...words).finally(() => renameSync(`${dir}.moved`, dir));
     expect(stderr).to.match(/CONFIG REWRITE.*\[E_SETUP]\nNothing was changed\. The server must be able to rewrite/);
     expect([code, existsSync(etc(5)), await site.server(5).cli('PING')]).to.deep.equal([1, false, 'PONG']);
@@ -272,7 +265,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
   it('fails over, and its former master restarts with the password, as a replica', async () => {
     await site.settle([1, 2, 3]);
     await site.server(1).kill('SIGKILL');
-    await site.waitFor('another master', 2, ({ master, phase }) => phase === 'stable' && master !== site.address(1));
+    await site.waitForSuccessor(1, [2]);
     await site.server(1).restart();
     await site.settle([1, 2, 3]);
     expect(await redis(1, 'ROLE')).to.match(/^slave/);

@@ -1,17 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  chmodSync,
-  chownSync,
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Host, type HostOptions } from '../../../src/cli/commands/setup/host.js';
@@ -21,30 +10,25 @@ import { errorMessage } from '../../../src/platform/errors.js';
 import { applySteps, stepsAs, writeSteps } from '../../../src/platform/files/steps.js';
 import { runCommand } from '../../kit/run-command.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
 describe('the preparation of a host, which runs as root', () => {
-  let dir: string;
+  const at = useTempDirectory();
 
-  beforeEach(function () {
-    dir = mkdtempSync(join(tmpdir(), 'quorate-setup-'));
-    chmodSync(dir, 0o755);
-  });
-  afterEach(async () => {
-    await stopAllRedis();
-    rmSync(dir, { recursive: true, force: true });
-  });
+  beforeEach(() => chmodSync(at(), 0o755));
+  afterEach(stopAllRedis);
 
   it("takes no user's process for a server in a directory of root", async () => {
-    copyFileSync('/bin/sleep', join(dir, 'postgres'));
-    const impostor = spawn(join(dir, 'postgres'), ['60'], { cwd: dir, ...NOBODY });
+    copyFileSync('/bin/sleep', at('postgres'));
+    const impostor = spawn(at('postgres'), ['60'], { cwd: at(), ...NOBODY });
     try {
       await once(impostor, 'spawn');
-      writeFileSync(join(dir, 'postmaster.pid'), `${impostor.pid}\n${dir}\n1\n5432\n`);
-      const isFound = () => runningInstallations().some(({ dataDir }) => dataDir === dir);
+      writeFileSync(at('postmaster.pid'), `${impostor.pid}\n${at()}\n1\n5432\n`);
+      const isFound = () => runningInstallations().some(({ dataDir }) => dataDir === at());
       expect(isFound()).to.equal(false);
-      chownSync(dir, NOBODY.uid, NOBODY.gid);
+      chownSync(at(), NOBODY.uid, NOBODY.gid);
       expect(isFound()).to.equal(true);
     } finally {
       impostor.kill();
@@ -52,7 +36,7 @@ describe('the preparation of a host, which runs as root', () => {
   });
 
   it("follows no link from a server's directory to a file of root", async () => {
-    const [own, target] = [join(dir, 'server'), join(dir, 'target')];
+    const [own, target] = [at('server'), at('target')];
     mkdirSync(own);
     chownSync(own, NOBODY.uid, NOBODY.gid);
     writeFileSync(target, 'of root');
@@ -72,7 +56,7 @@ describe('the preparation of a host, which runs as root', () => {
     const server = await startRedis({ host: '127.0.181.1', port: 6379, args: ['protected-mode yes'] });
     const [found] = await redisSetup.find({ configFiles: [join(server.dir, 'redis.conf')], known: [] });
     const group = { engineKeys: {}, servers: [], auth: null, tls: null };
-    const host = { address: '127.0.181.1', directory: dir, currentPassword: null };
+    const host = { address: '127.0.181.1', directory: at(), currentPassword: null };
     const plan = () =>
       found
         ?.planReplica({ ...host, group, description: null, replacesData: false })
@@ -88,12 +72,12 @@ describe('the preparation of a host, which runs as root', () => {
   ] as const) {
     it(`is refused before any change if the data directory is on a tmpfs with ${options}`, async () => {
       const io = { stdout: { write: () => true }, stderr: { write: () => true }, env: {} };
-      const host = new Host(io, { config: join(dir, 'quorate.yaml'), dataDir: join(dir, 'data') } as HostOptions);
-      await runCommand('mount', ['-t', 'tmpfs', '-o', options, 'quorate-test', dir]);
+      const host = new Host(io, { config: at('quorate.yaml'), dataDir: at('data') } as HostOptions);
+      await runCommand('mount', ['-t', 'tmpfs', '-o', options, 'quorate-test', at()]);
       try {
         expect(() => host.prepare([])).to.throw(problem);
       } finally {
-        await runCommand('umount', [dir]);
+        await runCommand('umount', [at()]);
       }
     });
   }

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { createAuthority } from '../../../src/cli/commands/setup/authority.js';
@@ -11,6 +10,7 @@ import { applySteps } from '../../../src/platform/files/steps.js';
 import { whileListening } from '../../../src/cli/commands/setup/network.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { stopAllRedis, freshRedis, freshReplica } from '../../kit/servers/redis-server.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const SILENT = { write: () => true };
 
@@ -22,8 +22,8 @@ function refusalOf(planning: Promise<unknown>): Promise<string> {
 }
 
 describe('the plan of a join', () => {
-  let dir = '';
-  const file = () => join(dir, 'quorate.yaml');
+  const at = useTempDirectory();
+  const file = () => at('quorate.yaml');
 
   /** The inviting host's file has one group for each entry, but the cluster only those that are not released. */
   async function plan(groups: Readonly<Record<string, object>>, given: Partial<JoinOptions>) {
@@ -40,16 +40,12 @@ describe('the plan of a join', () => {
     const servers = 'released' in groups ? {} : { main: [`${other}:6379`] };
     const members = { hosts: [`${other}:26379`], servers, admissions: [] };
     const inviter = { offer: async () => ({ content, members, running: [other] }), closedPorts: async () => [] };
-    const options = { config: file(), dataDir: dir, address: freshHost(), ...given } as JoinOptions;
+    const options = { config: file(), dataDir: at(), address: freshHost(), ...given } as JoinOptions;
     const host = new Host({ stdout: SILENT, stderr: SILENT, env: {} }, options);
     return whileListening(other, [26_379, 8379, 6379], () => planJoin(host, options, inviter, other));
   }
 
-  beforeEach(() => (dir = mkdtempSync(join(tmpdir(), 'quorate-join-'))));
-  afterEach(async () => {
-    await stopAllRedis();
-    rmSync(dir, { recursive: true });
-  });
+  afterEach(stopAllRedis);
 
   for (const [what, keys, mode] of [
     ['no password', {}, 0o644],
@@ -70,7 +66,7 @@ describe('the plan of a join', () => {
   });
 
   it('tells an arbiter where to put a client certificate', async () => {
-    const tls = { cert_file: join(dir, 'client.pem'), key_file: join(dir, 'client.key') };
+    const tls = { cert_file: at('client.pem'), key_file: at('client.key') };
     expect(await refusalOf(plan({ main: { tls } }, { arbiter: true }))).to.include(
       `this host lacks ${tls.cert_file} and ${tls.key_file}`,
     );

@@ -1,7 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startProcess } from '../../../tools/local-hosts/process-handle.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -41,9 +39,7 @@ export class TakeoverSite extends Site {
         ),
       ];
       writeFileSync(this.conf(n), [...own, ...group, ...lines, ''].join('\n'));
-      const launch = { name: `redis-sentinel ${n}`, command: 'redis-sentinel', args: [this.conf(n)], cwd: this.dir };
-      this.adopt(n, await startProcess({ launch: { ...launch, logFile: `${this.conf(n)}.log` }, timers }));
-      writeFileSync(this.logFile(n), '');
+      await this.launch(n, '/usr/bin/env', ['redis-sentinel', this.conf(n)]);
       await waitFor('a Sentinel', async () => (await this.ask(n, 'SENTINEL', 'FLUSHCONFIG')) === 'OK');
     });
     await Promise.all(starts);

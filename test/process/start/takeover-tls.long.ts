@@ -19,7 +19,7 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
     await site.startServer(1, { ...start, follows: 2, args: [...start.args, 'replica-priority 1'] });
     await site.startServer(3, { ...start, follows: 2 });
     for (const n of [1, 3])
-      await waitFor('a replica', async () => /^connected$/m.test(await site.server(n).cli('ROLE')), 30_000);
+      await waitFor('a replica', async () => /^connected$/m.test(await site.server(n).cli('ROLE')));
     await site.startSentinels([...tls, 'tls-port 26379'], 2);
   });
 
@@ -57,7 +57,7 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
   it('is completed with that master, while the former one is still down', async () => {
     const isOver = async (n: number) => /^flags\nmaster$/m.test(await site.ask(n, 'SENTINEL', 'MASTER', 'telemetry'));
     await waitFor('the end of the failover', async () => (await isOver(2)) && (await isOver(3)), 60_000);
-    await waitFor('the replica', async () => (await site.server(3).cli('GET', 'during')) === 'takeover', 30_000);
+    await site.server(3).waitForValue('during', 'takeover');
     for (const n of [2, 3]) {
       const { code, output } = await site.replace(n);
       expect(code, output).to.equal(0);
@@ -65,16 +65,12 @@ describe('a takeover from Sentinels that use only TLS, with a certificate that n
     // The former master returns unfenced, and is suspended unless it accepts its fence within a tenth of the lease.
     expect(await ts('config', 'set', 'lease', '30s', '--config', site.etc(3, 'quorate.yaml'))).to.include({ code: 0 });
     await site.server(2).restart();
-    const show = () => ts('show', 'server', '--config', site.etc(3, 'quorate.yaml'));
-    await waitFor(
-      'a healthy group',
-      async () => {
-        const { code, stdout, stderr } = await show();
-        if (code !== 0) throw new Error(stdout + stderr);
-        return true;
-      },
-      60_000,
-    );
+    const isHealthy = async () => {
+      const { code, stdout, stderr } = await ts('show', 'server', '--config', site.etc(3, 'quorate.yaml'));
+      if (code !== 0) throw new Error(stdout + stderr);
+      return true;
+    };
+    await waitFor('a healthy group', isHealthy, 60_000);
     expect([await site.master(3), await site.server(2).cli('GET', 'during')]).to.deep.equal([
       site.address(1),
       'takeover',

@@ -6,7 +6,6 @@ import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { HOSTS, TakeoverSite } from './takeover-site.js';
 import { startIoredis, startPython, type Writer } from './takeover-writers.js';
-import { successorOf } from '../../kit/process/successor.js';
 
 /** The rights that Redis documents for Sentinel. */
 const SENTINEL_USER =
@@ -116,14 +115,14 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
 
   it("fails over, and runs the scripts with Sentinel's arguments @long", async () => {
     await site.server(1).kill('SIGKILL');
-    await waitFor('three calls', () => calls('client-reconfig-script').length > 3, 30_000);
-    const [former, master] = [site.address(1), site.address(await successorOf(site, 1, [2]))];
+    await waitFor('three calls', () => calls('client-reconfig-script').length > 3);
+    const [former, master] = [site.address(1), site.address(await site.waitForSuccessor(1, [2]))];
     await waitFor('the master', async () => (await site.master(2)) === master);
     expect(calls('client-reconfig-script').toSorted().slice(1)).to.deep.equal(
       ['leader', 'observer', 'observer'].map((role) => `${GROUP}|${role}|start|${former}|6379|${master}|6379`),
     );
     const switched = `+switch-master|${GROUP} ${former} 6379 ${master} 6379`;
-    await waitFor(switched, () => calls('notification-script').includes(switched), 30_000);
+    await waitFor(switched, () => calls('notification-script').includes(switched));
     const down = calls('notification-script').filter((call) => call === `+sdown|master ${GROUP} ${former} 6379`);
     expect(down.length).to.be.within(1, HOSTS.length);
   });

@@ -131,11 +131,7 @@ describe('a successor that cannot be unfenced', () => {
 });
 
 function begin(settings: Partial<CoreConfig> = {}, servers = 3): World {
-  const world = new World({
-    servers,
-    settings: { lease, ...settings },
-    prepare: startFenced,
-  });
+  const world = new World({ servers, settings: { lease, ...settings }, prepare: startFenced });
   world.run(3000);
   return world;
 }

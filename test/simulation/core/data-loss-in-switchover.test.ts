@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { isHealthy } from '../../../tools/simulator/model/group-health.js';
-import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
-import { switchOverTo6, writableOffsets } from '../../kit/worlds/world-steps.js';
+import { switchOverTo6, writableOffsets, formedWorld } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const BYTES = 5000;
@@ -18,8 +17,7 @@ describe('a master that restarts without its data during a switchover', () => {
   ] as const) {
     it(`is replaced by a server that has the data, ${what}`, () => {
       for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs += bySuite({ short: 4, long: 1 })) {
-        const world = new World({ settings });
-        world.runUntil('first group state', () => isHealthy(world));
+        const world = formedWorld({ settings });
         world.write(world.server(5), BYTES);
         world.run(3000);
         for (const host of world.hosts.values()) host.diskMs = diskMs;

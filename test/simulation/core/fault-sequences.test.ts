@@ -249,12 +249,7 @@ function healthyWorld(hosts = 3): World {
     downAfterMs: 5000,
     lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 11_000 },
   };
-  const world = new World({
-    monitors: hosts,
-    servers: hosts,
-    settings,
-    watch: LEASE_CHECKERS,
-  });
+  const world = new World({ monitors: hosts, servers: hosts, settings, watch: LEASE_CHECKERS });
   startFenced(world);
   world.run(3000);
   world.write(world.server(5), 100);

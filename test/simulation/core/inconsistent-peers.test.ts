@@ -40,11 +40,11 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     const groupState = groupStateOf(version);
     const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), groupState }) });
     const beat = { promised: E(4), durableEpoch: E(4), version };
-    lab.feed({ kind: 'linked', peer: M(7) });
+    lab.link(7);
     lab.hear(7, heartbeatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, durableEpoch: E(9) }] }));
     expect(lab.state.isRecovering).to.equal(true);
     lab.lose(7).pass(1000);
-    for (const n of [7, 5]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf(beat));
+    for (const n of [7, 5]) lab.link(n).hear(n, heartbeatOf(beat));
     lab.pass(2000);
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { Effect } from '../../../sentinel/model/effect.js';
 import type { MonitorId } from '../../../sentinel/model/ids.js';
 import {
   agreedMaster,
@@ -11,6 +10,7 @@ import {
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
 import { CORE_CHECKERS, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { isStepOfChange } from '../../kit/worlds/world-steps.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
@@ -64,7 +64,7 @@ function play(change: Change, { lost, leases }: FaultCase, step: number | null):
     settings: { quorum: null, ...(leases ? { lease } : {}) },
     watch: leases ? LEASE_CHECKERS : CORE_CHECKERS,
     onEffect: (monitor, effect) => {
-      if (!isArmed || !isStep(world.monitor(lost), monitor, effect)) return true;
+      if (!isArmed || monitor !== world.monitor(lost) || !isStepOfChange(effect)) return true;
       return count++ !== step;
     },
   });
@@ -117,10 +117,4 @@ function isWhole(world: World, { host }: Change): boolean {
   const { groupState } = world.state(6).record;
   if (groupState === null || groupState.next !== null || agreedMaster(world) === null) return false;
   return groupState.voters.includes(world.monitor(host)) === groupState.order.includes(world.server(host).id);
-}
-
-function isStep(lost: MonitorId, monitor: MonitorId, effect: Effect): boolean {
-  if (effect.kind === 'probe' || effect.kind === 'event') return false;
-  if (effect.kind === 'send' && effect.message.kind === 'heartbeat') return false;
-  return monitor === lost;
 }

@@ -1,11 +1,9 @@
 import { expect } from 'chai';
-import type { Effect } from '../../../sentinel/model/effect.js';
-import type { MonitorId } from '../../../sentinel/model/ids.js';
 import { bySuite } from '../../kit/sweeps.js';
 import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
-import { switchOverTo6 } from '../../kit/worlds/world-steps.js';
+import { switchOverTo6, isStepOfChange } from '../../kit/worlds/world-steps.js';
 
 /**
  * Timeout from the interruption until the remaining monitors have one writable master and a stable group state, in
@@ -53,7 +51,9 @@ function play(change: Change, fault: Fault, step: number | null): number {
   const world: World = new World({
     watch: CORE_CHECKERS,
     onEffect: (monitor, effect) => {
-      if (!isArmed || !isStep(world, fault, monitor, effect)) return true;
+      if (!isArmed || !isStepOfChange(effect)) return true;
+      // Counts the steps of the monitor that dies, or of all monitors if the master's host dies.
+      if (fault !== 'host 5' && monitor !== world.monitor(place)) return true;
       if (count++ !== step) return true;
       if (fault === 'host 5') Object.assign(world.server(5), { isHung: true });
       if (monitor === world.monitor(place)) return false;
@@ -79,15 +79,6 @@ function play(change: Change, fault: Fault, step: number | null): number {
   repair(world);
   world.runUntil(`${what}: all agree`, () => isHealthy(world), HEALED_MS);
   return count;
-}
-
-/**
- * Counts effects that others can notice: those of the monitor that dies, or of all monitors if the master's host dies.
- */
-function isStep(world: World, fault: Fault, monitor: MonitorId, effect: Effect): boolean {
-  if (effect.kind === 'probe' || effect.kind === 'event') return false;
-  if (effect.kind === 'send' && effect.message.kind === 'heartbeat') return false;
-  return fault === 'host 5' || monitor === world.monitor(Number(fault.split(' ')[1]));
 }
 
 function repair(world: World): void {

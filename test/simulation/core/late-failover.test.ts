@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { inspect } from '../../../sentinel/index.js';
-import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
+import { writableServers } from '../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
-import { World } from '../../../tools/simulator/world/world.js';
+import type { World } from '../../../tools/simulator/world/world.js';
+import { formedWorld } from '../../kit/worlds/world-steps.js';
 
 describe('a master that has been dead for a minute', () => {
   it('is never reported as up, and is still replaced, after all monitors were suspended', () => {
@@ -23,8 +24,7 @@ describe('a master that has been dead for a minute', () => {
 
   /** No replica may be promoted until each monitor has been stopped once. */
   function afterAllMonitors(stop: 'pauseMonitor' | 'killMonitor', goOn: 'wakeMonitor' | 'startMonitor'): World {
-    const world = new World({});
-    world.runUntil('the first group state', () => isHealthy(world));
+    const world = formedWorld();
     for (const n of [6, 7]) world.server(n).priority = 0;
     world.run(3000);
     world.killServer(5);
@@ -42,8 +42,7 @@ describe('a master that has been dead for a minute', () => {
 
 describe('a master without a successor', () => {
   it('can be replaced by force as soon as the table suggests it, although a report is still awaited', () => {
-    const world = new World({});
-    world.runUntil('the first group state', () => isHealthy(world));
+    const world = formedWorld();
     for (const n of [6, 7]) world.server(n).priority = 0;
     world.run(3000);
     world.server(7).isHung = true;

@@ -5,7 +5,7 @@ import type { ModelServer } from '../../../tools/simulator/model/model-server.js
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
-import { switchOverTo6, writableOffsets } from '../../kit/worlds/world-steps.js';
+import { switchOverTo6, writableOffsets, formedWorld } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const SAVED = 5000;
@@ -20,8 +20,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     const onEffect = (_host: unknown, effect: Effect): void => {
       if (effect.kind === 'event' && effect.event.kind === 'writesLost') losses.push(effect.event.bytes);
     };
-    const world = new World({ settings, watch: [() => ({ onEffect })] });
-    world.runUntil('first group state', () => isHealthy(world));
+    const world = formedWorld({ settings, watch: [() => ({ onEffect })] });
     world.write(world.server(5), SAVED);
     world.run(3000);
     return world;

@@ -9,7 +9,7 @@ describe('a monitor whose state file was replaced by an old copy', () => {
     const lab = Lab.healthy({ self: 6 }).hear(7, heartbeatOf({ promised: E(9), durableEpoch: E(9) }));
     lab.lose(7);
     lab.take();
-    lab.feed({ kind: 'linked', peer: M(7) });
+    lab.link(7);
     const [first] = lab.sent('heartbeat');
     expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, durableEpoch: 9 });
   });

@@ -1,16 +1,17 @@
 import { expect } from 'chai';
 import { isPresent, minReplicas } from '../../../sentinel/members/members.js';
 import { watchWriters } from '../../../tools/simulator/checkers/one-writer.js';
-import { hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
-import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
+import { hasOneMaster } from '../../../tools/simulator/model/group-health.js';
+import type { World, WorldOptions } from '../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
-import { startFenced } from '../../kit/worlds/world-steps.js';
+import { startFenced, formedWorld, restartMonitors } from '../../kit/worlds/world-steps.js';
 
 /** A master without replicas stops accepting writes after this time. `UNFENCEABLE_MS` is a little longer. */
 const REPLICA_TIMEOUT_MS = 1000;
 const UNFENCEABLE_MS = 1500;
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: UNFENCEABLE_MS };
+const long = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
 
 /** After this time the other monitors know for certain that a local monitor is dead. */
 const KNOWN_MS = 3000;
@@ -30,8 +31,7 @@ describe('a master whose local monitor is dead', () => {
     world.kill(5);
     world.run(KNOWN_MS);
     world.network.cut(5);
-    for (const n of [6, 7]) world.kill(n);
-    for (const n of [6, 7]) world.start(n);
+    restartMonitors(world, 6, 7);
     const tookMs = world.runUntil('a new master', () => world.server(6).role === 'master', 8000);
     expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
   });
@@ -73,13 +73,10 @@ describe('a master whose local monitor is dead', () => {
 });
 
 describe('a master whose local monitor hangs', () => {
-  const long = { ...lease, lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
   /** Heartbeats and probes have their own phases. */
   for (const offsetMs of [0, 300, 600, 900, 1200]) {
     const hungWorld = (hasWatchdog: boolean): World => {
-      const world = new World({ hasWatchdog, settings: { lease: long, downAfterMs: 5000 } });
-      world.runUntil('a healthy group', () => isHealthy(world));
-      world.run(20_000 + offsetMs);
+      const world = formedWorld({ hasWatchdog, settings: { lease: long, downAfterMs: 5000 } }, 20_000 + offsetMs);
       world.pause(5);
       world.runUntil('the monitor is missed', () => !isPresent(world.state(6), world.monitor(5)));
       return world;
@@ -100,13 +97,9 @@ describe('a master whose local monitor hangs', () => {
 });
 
 describe("a master whose local monitor's links time out before down_after", () => {
-  const long = { ...lease, lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
-
   /** From the partition to the promotion. */
   function failoverMs({ cutAtMs, timeoutAtMs }: { cutAtMs: number; timeoutAtMs: number }): number {
-    const world = new World({ settings: { lease: long, downAfterMs: 5000 } });
-    world.runUntil('a healthy group', () => isHealthy(world));
-    world.run(20_000);
+    const world = formedWorld({ settings: { lease: long, downAfterMs: 5000 } }, 20_000);
     if (cutAtMs > 0) world.pause(5);
     world.scheduler.later(cutAtMs, () => world.network.cut(5));
     for (const n of [6, 7])
@@ -173,7 +166,7 @@ describe('a request that was accepted before the disk failed', () => {
   it('is refused, and the monitor asks for no votes', () => {
     const lab = Lab.healthy({ self: 5 });
     lab.feed({ kind: 'requested', id: 'r', change: { kind: 'order', order: [S(6), S(5), S(7)] } }, 5);
-    lab.feed({ kind: 'persistFailed', reason: 'ENOSPC' }).answerProbes();
+    lab.failDisk().answerProbes();
     expect(lab.answer()).to.include({ isDone: false, code: 'E_NO_QUORUM' });
     expect(lab.sent('voteRequest')).to.deep.equal([]);
   });
@@ -181,15 +174,8 @@ describe('a request that was accepted before the disk failed', () => {
 
 /** A healthy group. The world throws as soon as two servers accept writes. */
 function healthyWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true, hosts = 3): World {
-  const world: World = new World({
-    monitors: hosts,
-    servers: hosts,
-    onEffect,
-    settings: { lease, downAfterMs: 500, minHealthyReplicas: null },
-    watch: [...CORE_CHECKERS, watchWriters],
-    prepare: (made) => startFenced(made, REPLICA_TIMEOUT_MS),
-  });
-  world.runUntil('a healthy group', () => isHealthy(world));
-  world.run(1000);
-  return world;
+  const settings = { lease, downAfterMs: 500, minHealthyReplicas: null };
+  const watch = [...CORE_CHECKERS, watchWriters];
+  const prepare = (world: World) => startFenced(world, REPLICA_TIMEOUT_MS);
+  return formedWorld({ monitors: hosts, servers: hosts, onEffect, settings, watch, prepare }, 1000);
 }

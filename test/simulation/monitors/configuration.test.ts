@@ -138,25 +138,11 @@ describe('a cluster whose configuration changes while it runs', () => {
   });
 
   it('refuses a group whose servers it would fence, or that needs keys which the hosts lack', async () => {
-    const rivals = await site.ts(
-      1,
-      'add',
-      'group',
-      'cache',
-      '--servers',
-      `${site.address(1)}:6380,${site.address(4)}:6380`,
-    );
+    const add = (name: string, servers: string, ...options: string[]) =>
+      site.ts(1, 'add', 'group', name, '--servers', servers, ...options);
+    const rivals = await add('cache', `${site.address(1)}:6380,${site.address(4)}:6380`);
     expect(rivals.stderr).to.include('are all masters').and.include('--force');
-    const postgres = await site.ts(
-      1,
-      'add',
-      'group',
-      'orders',
-      '--engine',
-      'postgres',
-      '--servers',
-      site.addresses(...MEMBERS).join(','),
-    );
+    const postgres = await add('orders', site.addresses(...MEMBERS).join(','), '--engine', 'postgres');
     expect(postgres.stderr).to.include('groups.orders.postgres: is missing').and.include('systemctl reload quorated');
   });
 

@@ -51,9 +51,7 @@ describe('the members of a group', () => {
     const { epoch } = await site.document(4);
     site.server(1).startsFenced = false;
     await site.restartHosts(1);
-    await site.waitFor('host 1 to hear of its removal', async () =>
-      (await site.document(1)).notes.some(({ text }) => text.includes(`was removed from group telemetry at `)),
-    );
+    await site.waitForNote(1, 'was removed from group telemetry at ');
     await site.waitFor('the fence of the removed server', () => site.server(1).isFenced);
     const asked = await site.ts(1, 'failover');
     expect(asked.code).to.equal(1);

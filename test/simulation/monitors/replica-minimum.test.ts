@@ -18,9 +18,7 @@ describe('the number of healthy replicas that a master needs', () => {
     await awaitMinimum(1);
     const { id } = site.cluster.servers.start(4, { follows: site.server(1) });
     await awaitMinimum(2);
-    await site.waitFor('the note', async () =>
-      (await site.document(2)).notes.some(({ text }) => text.includes(`: ${id}.`)),
-    );
+    await site.waitForNote(2, `: ${id}.`);
   });
 
   it('follows the members, and a removed server becomes a fenced master', async () => {

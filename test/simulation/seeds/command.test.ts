@@ -25,12 +25,6 @@ describe('npm run simulate', () => {
     expect(document).to.have.property('failoversPerSecond');
   });
 
-  it('rejects --mixed together with a cluster size', async () => {
-    const { code, stderr } = await simulate('--mixed', '--servers', '3');
-    expect(code).to.equal(64);
-    expect(stderr).to.include('--mixed and --servers cannot be used together');
-  });
-
   it('reports a violation with its seed, a replay command and the end of the trace, and exits with 1', async () => {
     const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
     const { code, stderr } = await simulate('--seeds', '2', ...words);
@@ -82,6 +76,7 @@ describe('npm run simulate', () => {
     [['--leases', 'maybe'], 'Allowed choices are yes, no'],
     [['--members', '--leases', 'no'], '--members needs leases'],
     [['--without', 'gravity'], 'there is no rule "gravity"'],
+    [['--mixed', '--servers', '3'], '--mixed and --servers cannot be used together'],
     [['--mixed', '--members'], '--mixed and --members cannot be used together'],
     [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
   ] as const) {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { GroupSnapshot, ServerOutlook, ServerSnapshot } from '../../../sentinel/index.js';
+import type { GroupSnapshot, ServerOutlook } from '../../../sentinel/index.js';
 import { orderWithMaster, placementDocument } from '../../../src/api/placement.js';
-import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { sampleSnapshot, serversWith } from '../../kit/monitor/sample-snapshot.js';
 import { M, S } from '../../kit/worlds/lab.js';
 
 const HEALTHY = sampleSnapshot();
@@ -17,17 +17,13 @@ function sourceOf(changes: Partial<GroupSnapshot>, servers = SUCCESSORS, rejoin:
   };
 }
 
-const withServer = (n: number, changes: Partial<ServerSnapshot>) => ({
-  servers: HEALTHY.servers.map((each) => (each.server === S(n) ? { ...each, ...changes } : each)),
-});
-
 describe('the placement of a group', () => {
   const DRAINED = { notes: [{ kind: 'hostDrained', monitor: M(6) }] } as const;
 
   for (const [what, source, expected] of [
     ['every healthy replica', sourceOf({}), [6, 7]],
     ['no replica on a drained host', sourceOf(DRAINED), [7]],
-    ['only the best priority', sourceOf(withServer(7, { priority: 1 })), [7]],
+    ['only the best priority', sourceOf({ servers: serversWith(S(7), { priority: 1 }) }), [7]],
     ['no replica that the core excludes', sourceOf({}, SUCCESSORS.slice(0, 1)), [6]],
     ['nothing during a switchover', sourceOf({ phase: 'switchover' }), []],
     ['nothing with a manual rejoin', sourceOf({}, SUCCESSORS, 'manual'), []],
@@ -39,7 +35,7 @@ describe('the placement of a group', () => {
 
   it('prefers a master only if its priority is better', () => {
     const isPreferred = (priority: number) =>
-      placementDocument(sourceOf(withServer(5, { priority }))).masters[0]?.is_preferred;
+      placementDocument(sourceOf({ servers: serversWith(S(5), { priority }) })).masters[0]?.is_preferred;
     expect([1, 1000, 0].map(isPreferred)).to.deep.equal([true, false, false]);
   });
 

@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { monitorId } from '../../../sentinel/index.js';
 import type { RefusalCode } from '../../../src/texts/refusals.js';
-import { sampleMonitor, sampleSnapshot, sampleView } from '../../kit/monitor/sample-snapshot.js';
+import { sampleSnapshot, sampleView, serversWith } from '../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 import { useMonitor } from './use-monitor.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_UNKNOWN_SERVER', 64],
@@ -46,13 +46,8 @@ describe('ts', () => {
 
   it('changes nothing while the successor is still syncing, and reports that this takes time', async () => {
     bed.supervisor.answer = { isDone: false, code: 'E_NOT_ELIGIBLE', text: '10.0.0.6:6379 cannot be master' };
-    const { servers } = sampleSnapshot();
-    const copying = servers.map((server) =>
-      server.server === '10.0.0.6:6379'
-        ? { ...server, views: [{ monitor: monitorId('10.0.0.6:26379'), view: sampleView({ isSyncing: true }) }] }
-        : server,
-    );
-    bed.supervisor.snapshots = [sampleSnapshot({ servers: copying })];
+    const views = [{ monitor: M(6), view: sampleView({ isSyncing: true }) }];
+    bed.supervisor.snapshots = [sampleSnapshot({ servers: serversWith(S(6), { views }) })];
     const { exitCode, stderr } = await run(...addServer);
     expect(exitCode).to.equal(1);
     expect(stderr).to.equal(`ts: 10.0.0.6:6379 cannot be master [E_NOT_ELIGIBLE]
@@ -182,7 +177,8 @@ describe('ts', () => {
 describe('ts check quorum', () => {
   const { bed, run } = useMonitor();
 
-  const ids = ['10.0.0.5:26379', '10.0.0.6:26379', '10.0.0.7:26379'].map(monitorId);
+  const monitorsWith = (live: number) =>
+    sampleSnapshot().monitors.map((each, index) => ({ ...each, isLive: index < live }));
   const TABLE: readonly (readonly [number, boolean, number, string])[] = [
     [3, true, 0, 'telemetry: quorum, and 1 more monitor may fail: 3 of 3 monitors vote, 2 needed\n'],
     [2, true, 1, 'telemetry: quorum, but no further monitor may fail: 2 of 3 monitors vote, 2 needed\n'],
@@ -191,10 +187,7 @@ describe('ts check quorum', () => {
 
   for (const [live, hasQuorum, expected, text] of TABLE) {
     it(`exits with ${expected} when ${live} of 3 monitors are live`, async () => {
-      const monitors = ids.map((monitor, index) =>
-        sampleMonitor({ monitor, isSelf: index === 0, isLive: index < live }),
-      );
-      bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum })];
+      bed.supervisor.snapshots = [sampleSnapshot({ monitors: monitorsWith(live), hasQuorum })];
       const { exitCode, stdout } = await run('check', 'quorum');
       expect([exitCode, stdout]).to.deep.equal([expected, text]);
     });
@@ -208,9 +201,8 @@ describe('ts check quorum', () => {
 
   for (const [hasQuorum, abstainsMs, expected, text] of LOCAL) {
     it(`--local exits with ${expected} when another host is down and this monitor ${text}`, async () => {
-      const monitors = ids.map((monitor, index) => sampleMonitor({ monitor, isSelf: index === 0, isLive: index < 2 }));
       const lease = { ...sampleSnapshot().lease, abstainsMs };
-      bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum, lease })];
+      bed.supervisor.snapshots = [sampleSnapshot({ monitors: monitorsWith(2), hasQuorum, lease })];
       const { exitCode, stdout } = await run('check', 'quorum', '--local');
       expect([exitCode, stdout]).to.deep.equal([expected, `telemetry: this monitor ${text}\n`]);
     });

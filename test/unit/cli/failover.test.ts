@@ -5,10 +5,10 @@ import { readTime } from '../../../src/cli/commands/wait-until.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
-import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { sampleSnapshot, serversWith } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 import { useMonitor } from './use-monitor.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const SWITCHOVER_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
 
@@ -43,10 +43,8 @@ describe('ts switchover and ts failover', () => {
   });
 
   it('ADDRESS explains both ways to replace a master that is down', async () => {
-    const snapshot = sampleSnapshot();
-    const down = { kind: 'down', evidence: 'refused' } as const;
-    const servers = snapshot.servers.map((each) => (each.role === 'master' ? { ...each, status: down } : each));
-    bed.supervisor.snapshots = [{ ...snapshot, servers }];
+    const servers = serversWith(S(5), { status: { kind: 'down', evidence: 'refused' } });
+    bed.supervisor.snapshots = [sampleSnapshot({ servers })];
     bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_MASTER', text: 'the master is down' });
     const { stderr } = await run('failover', '10.0.0.7', '--group', 'telemetry');
     expect(stderr).to.include('To promote the best replica: ts failover --group telemetry\n');

@@ -12,7 +12,7 @@ import { checkConfig } from '../../../src/cli/commands/host/check-config.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { ROOT } from '../../../tools/root.js';
 import { ts } from './ts-bed.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('ts', () => {
   for (const argv of [['--help'], ['help'], ['-h']]) {
@@ -118,25 +118,22 @@ Options: ts help add server
   describe('check config', () => {
     const at = useTempDirectory('ts config ');
 
+    /** Writes a file with one group, and returns its path. */
+    function configure(monitor: string, group = 'engine: redis, servers: [10.0.0.5:6379]'): string {
+      writeFileSync(at('quorate.yaml'), `monitor: { ${monitor} }\ngroups: [{ name: telemetry, ${group} }]\n`);
+      return at('quorate.yaml');
+    }
+
     it('accepts a correct file', async () => {
-      const file = at('quorate.yaml');
-      writeFileSync(
-        file,
-        'monitor: { address: 10.0.0.5 }\ngroups: [{ name: telemetry, engine: redis, servers: [10.0.0.5:6379] }]\n',
-      );
-      const { exitCode, stdout } = await ts(['check', 'config', file]);
-      expect([exitCode, stdout]).to.deep.equal([
-        0,
-        `${file} is valid: monitor 10.0.0.5:26379, groups telemetry (1 server)\n`,
-      ]);
+      const file = configure('address: 10.0.0.5');
+      expect(await ts(['check', 'config', file])).to.include({
+        exitCode: 0,
+        stdout: `${file} is valid: monitor 10.0.0.5:26379, groups telemetry (1 server)\n`,
+      });
     });
 
     it('names every error in a file, and exits with 64', async () => {
-      const file = at('quorate.yaml');
-      writeFileSync(
-        file,
-        'monitor: { address: 10.0.5 }\ngroups: [{ name: telemetry, servers: [10.0.0.5], down_afer: 5s }]\n',
-      );
+      const file = configure('address: 10.0.5', 'servers: [10.0.0.5], down_afer: 5s');
       const { exitCode, stdout, stderr } = await ts(['check', 'config', file]);
       expect([exitCode, stdout]).to.deep.equal([64, '']);
       expect(stderr)
@@ -153,11 +150,7 @@ Options: ts help add server
 
     for (const closed of ['quorate.yaml', 'secret']) {
       it(`asks to be run as root when this user may not read ${closed}`, async () => {
-        const file = at('quorate.yaml');
-        writeFileSync(
-          file,
-          'monitor: { address: 10.0.0.5, secret_file: secret }\ngroups: [{ name: t, engine: redis, servers: [10.0.0.5] }]\n',
-        );
+        const file = configure('address: 10.0.0.5, secret_file: secret');
         writeFileSync(at('secret'), 'sixteen characters and more');
         chmodSync(at(), 0o755);
         chmodSync(at(closed), 0);

@@ -1,11 +1,12 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
+import { serverId, type GroupSnapshot, type ServerSnapshot } from '../../../sentinel/index.js';
 import { sampleSnapshot, sampleServer } from '../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 import { useMonitor } from './use-monitor.js';
 
-const S8 = serverId('10.0.0.8:6379');
-const FORMER = { monitor: monitorId('10.0.0.7:26379'), server: serverId('10.0.0.7:6379'), atUnixMs: 1_767_225_600_000 };
+const FORMER = { monitor: M(7), server: S(7), atUnixMs: 1_767_225_600_000 };
+const HEALTHY = sampleSnapshot();
 
 describe('ts', () => {
   const { bed, run } = useMonitor();
@@ -15,12 +16,10 @@ describe('ts', () => {
   });
 
   const kinds = () => bed.supervisor.requests.map(({ change }) => change.kind);
-  /** Adds server 8 to the group, with this status. It replaces no other server. */
-  const withServer8 = (kind: 'ok' | 'syncing'): void => {
-    const { servers, ...rest } = sampleSnapshot();
-    const all = [...servers, sampleServer({ server: S8, role: 'replica', status: { kind } })];
-    bed.supervisor.snapshots = [{ ...rest, order: all.map(({ server }) => server), servers: all }];
+  const showServers = (servers: readonly ServerSnapshot[], changes: Partial<GroupSnapshot> = {}): void => {
+    bed.supervisor.snapshots = [sampleSnapshot({ order: servers.map(({ server }) => server), servers, ...changes })];
   };
+  const server8 = (kind: 'ok' | 'syncing') => sampleServer({ server: S(8), role: 'replica', status: { kind } });
 
   for (const [words, kind] of [
     [['add', 'host', '10.0.0.8'], 'add'],
@@ -51,8 +50,7 @@ describe('ts', () => {
   it('gives a new server of a watched group the port of a server, not that of an arbitrator', async () => {
     const arbitrator = sampleServer({ server: serverId('10.0.0.5:4567'), role: null });
     const servers = [arbitrator, sampleServer({ server: serverId('10.0.0.6:3306') })];
-    const order = servers.map(({ server }) => server);
-    bed.supervisor.snapshots = [sampleSnapshot({ leadership: 'watching', master: null, order, servers })];
+    showServers(servers, { leadership: 'watching', master: null });
     expect((await run('add', 'host', '10.0.0.8', '--dry-run')).stdout).to.include('add 10.0.0.8:3306');
   });
 
@@ -62,16 +60,16 @@ describe('ts', () => {
   });
 
   it('replace host adds the new host at the same rank, and removes the old one once the new one has synced', async () => {
-    withServer8('ok');
+    showServers([...HEALTHY.servers, server8('ok')]);
     const { exitCode, stdout } = await run('replace', 'host', '10.0.0.7', '10.0.0.8');
     expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
     const [added, removed] = bed.supervisor.requests.map(({ change }) => change);
-    expect(added).to.include({ kind: 'add', server: S8, before: '10.0.0.7:6379' });
+    expect(added).to.include({ kind: 'add', server: S(8), before: '10.0.0.7:6379' });
     expect(removed).to.include({ kind: 'remove', server: '10.0.0.7:6379' });
   });
 
   it('replace host removes nothing until the new host has synced', async () => {
-    withServer8('syncing');
+    showServers([...HEALTHY.servers, server8('syncing')]);
     const { exitCode, stderr } = await run('replace', 'host', '10.0.0.7', '10.0.0.8', '--timeout', '0');
     expect([exitCode, stderr]).to.satisfy(([code, text]: [number, string]) => code === 3 && text.includes('syncing'));
     expect(kinds()).to.deep.equal(['add']);
@@ -92,17 +90,8 @@ describe('ts', () => {
   }
 
   it('continues a replacement that was interrupted before its last step', async () => {
-    const { servers, monitors, ...rest } = sampleSnapshot();
-    const left = [...servers.slice(0, 2), sampleServer({ server: S8, role: 'replica' })];
-    bed.supervisor.snapshots = [
-      {
-        ...rest,
-        monitors: monitors.slice(0, 2),
-        order: left.map(({ server }) => server),
-        servers: left,
-        former: [FORMER],
-      },
-    ];
+    const monitors = HEALTHY.monitors.slice(0, 2);
+    showServers([...HEALTHY.servers.slice(0, 2), server8('ok')], { monitors, former: [FORMER] });
     expect((await run('replace', 'host', '10.0.0.7', '10.0.0.8')).exitCode).to.equal(0);
     expect(kinds()).to.deep.equal(['remove']);
   });
@@ -118,9 +107,7 @@ describe('ts', () => {
   });
 
   it('shows when a host was removed, and how to add it', async () => {
-    const servers = sampleSnapshot().servers.slice(0, 2);
-    const order = servers.map(({ server }) => server);
-    bed.supervisor.snapshots = [sampleSnapshot({ order, servers, former: [FORMER] })];
+    showServers(HEALTHY.servers.slice(0, 2), { former: [FORMER] });
     const { exitCode, stderr } = await run('show', 'server', '10.0.0.7');
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(

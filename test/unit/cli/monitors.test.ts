@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { parseMonitorAddress } from '../../../src/cli/client/monitor-address.js';
 import { ts } from './ts-bed.js';
 import { useHttpBed } from '../ports/http/use-http-bed.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { listenAs } from '../../kit/servers/tcp-stub.js';
 
@@ -14,13 +14,12 @@ describe('the monitors that ts queries', () => {
   const show = ['show', 'server'];
 
   it('are listed with the reason for each when none responds, and ts prints a hint', async () => {
-    const html = await listenAs((socket) =>
-      socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<h1>')),
-    );
+    const responding = (body: string) => {
+      const response = `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+      return listenAs((socket) => socket.once('data', () => socket.end(response)));
+    };
+    const [html, json] = [await responding('<h1>'), await responding('{}')];
     const closing = await listenAs((socket) => socket.once('data', () => socket.destroy()));
-    const json = await listenAs((socket) =>
-      socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}')),
-    );
     const monitors = ['127.0.0.1:1', html.id, closing.id, json.id];
     const { exitCode, stdout, stderr } = await ts([...show, ...monitors.flatMap((monitor) => ['--monitor', monitor])]);
     expect([exitCode, stdout]).to.deep.equal([3, '']);
@@ -42,9 +41,7 @@ describe('the monitors that ts queries', () => {
       connections += 1;
       socket.once('data', () => timers.advance(2000));
     });
-    const { exitCode } = await ts([...show, '--monitor', silent.id, '--monitor', bed.address], {
-      timers,
-    });
+    const { exitCode } = await ts([...show, '--monitor', silent.id, '--monitor', bed.address], { timers });
     expect([exitCode, connections, timers.waiting().length]).to.deep.equal([0, 1, 0]);
     await silent.close();
   });

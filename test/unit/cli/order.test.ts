@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
 import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 import { useHttpBed } from '../ports/http/use-http-bed.js';
 
@@ -23,7 +23,7 @@ describe('ts add server with other servers than the group has', () => {
   beforeEach(() => {
     const { supervisor } = bed;
     const described = supervisor.cluster.describe();
-    const hosts = [5, 6, 7, 8, 9].map((n) => `10.0.0.${n}:26379`);
+    const hosts = [5, 6, 7, 8, 9].map(M);
     supervisor.cluster.describe = () => ({ ...described, configuration: { groups: [], hosts } });
     supervisor.answer = { isDone: false, code: 'E_MISSING_SERVER', text: 'a refusal' };
   });
@@ -36,10 +36,9 @@ describe('ts add server with other servers than the group has', () => {
 
   function grow(numbers: readonly number[], isLive: boolean): void {
     const before = sampleSnapshot();
-    const replica = (n: number) =>
-      sampleServer({ server: serverId(`10.0.0.${n}:6379`), role: 'replica', status: { kind: 'syncing' } });
+    const replica = (n: number) => sampleServer({ server: S(n), role: 'replica', status: { kind: 'syncing' } });
     const servers = [...before.servers, ...numbers.map(replica)];
-    const added = numbers.map((n) => sampleMonitor({ monitor: monitorId(`10.0.0.${n}:26379`), isLive }));
+    const added = numbers.map((n) => sampleMonitor({ monitor: M(n), isLive }));
     const order = servers.map(({ server }) => server);
     bed.supervisor.snapshots = [{ ...before, servers, order, monitors: [...before.monitors, ...added] }];
   }
@@ -71,10 +70,7 @@ describe('ts add server with other servers than the group has', () => {
 
   it('removes nothing if the first entry cannot become master', async () => {
     grow([8], true);
-    bed.supervisor.preview = () => ({
-      kind: 'answered',
-      outcome: { kind: 'serverSilent', server: serverId('10.0.0.6:6379') },
-    });
+    bed.supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'serverSilent', server: S(6) } });
     expect((await run('6 5 7')).stderr).to.include('E_NOT_ELIGIBLE');
     expect(memberChanges()).to.deep.equal([]);
   });
@@ -101,7 +97,7 @@ describe('ts add server with other servers than the group has', () => {
 
   it('asks a member when it runs on a host that has only its own configuration', async () => {
     const newcomer = await bed.startOther({ host: '127.0.0.2' });
-    const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.10:6379'].map(serverId);
+    const order = [5, 6, 10].map(S);
     newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
     newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are reachable' };
     const outside = ['--monitor', newcomer.address];

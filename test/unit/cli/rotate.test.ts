@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { beginRotation } from '../../../src/store/keyring.js';
 import { ts } from './ts-bed.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('ts rotate', () => {
   const at = useTempDirectory();

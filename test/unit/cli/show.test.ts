@@ -1,6 +1,7 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
+import { serverId } from '../../../sentinel/index.js';
 import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 import { useMonitor } from './use-monitor.js';
 
@@ -71,20 +72,11 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
   });
 
   it('server ADDRESS prints all details of one server', async () => {
-    const views = ['10.0.0.5:26379', '10.0.0.6:26379'].map((id, index) => ({
-      monitor: monitorId(id),
-      view: sampleView({
-        role: 'replica',
-        ...(index === 1 ? { evidence: 'silent', isDown: true, answeredAgoMs: 61_000 } : {}),
-      }),
-    }));
-    const server = sampleServer({
-      server: serverId('10.0.0.7:6379'),
-      role: 'replica',
-      priority: 0,
-      isLinked: false,
-      views,
-    });
+    const views = [
+      { monitor: M(5), view: sampleView({ role: 'replica' }) },
+      { monitor: M(6), view: sampleView({ role: 'replica', evidence: 'silent', isDown: true, answeredAgoMs: 61_000 }) },
+    ];
+    const server = sampleServer({ server: S(7), role: 'replica', priority: 0, isLinked: false, views });
     bed.supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer(), server] })];
     const { exitCode, stdout } = await run('show', 'server', '10.0.0.7');
     expect(exitCode).to.equal(0);
@@ -153,17 +145,8 @@ billing    redis     no-quorum  10.0.1.5  1/1        3/3         7        50s
   it('monitor shows which monitors are live, and the vote of each', async () => {
     const monitors = [
       sampleMonitor({ isSelf: true }),
-      sampleMonitor({
-        monitor: monitorId('10.0.0.6:26379'),
-        muted: { kind: 'diskFailed', reason: 'the disk is full' },
-      }),
-      sampleMonitor({
-        monitor: monitorId('10.0.0.7:26379'),
-        isLive: false,
-        heardAgoMs: null,
-        promised: null,
-        votedFor: null,
-      }),
+      sampleMonitor({ monitor: M(6), muted: { kind: 'diskFailed', reason: 'the disk is full' } }),
+      sampleMonitor({ monitor: M(7), isLive: false, heardAgoMs: null, promised: null, votedFor: null }),
     ];
     bed.supervisor.snapshots = [sampleSnapshot({ monitors })];
     const { exitCode, stdout } = await run('show', 'monitor');

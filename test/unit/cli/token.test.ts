@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createToken, lockContent, readChosenToken, unlockContent } from '../../../src/cli/commands/setup/token.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const CONTENT = { config: 'monitor:', authority: { cert: 'c', key: 'k' }, files: [], descriptions: {} };
 

@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { withListedMembers } from '../../../src/config/cluster/listed-members.js';
-import { loadConfig } from '../../../src/config/load.js';
+import { loadText } from './load-text.js';
 
 const textOf = (peers: string, servers: string): string =>
   `monitor: { address: 127.0.0.1, peers: [${peers}] }\ngroups: [{ name: main, servers: [${servers}] }]\n`;
 
 describe('withListedMembers', () => {
-  const context = { hostName: 'db1', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
-  const config = loadConfig(textOf('127.0.0.1, 127.0.0.2', '127.0.0.1, 127.0.0.2'), 'quorate.yaml', context);
+  const config = loadText(textOf('127.0.0.1, 127.0.0.2', '127.0.0.1, 127.0.0.2'));
 
   it('adds and drops members, with their default ports', () => {
     const [group] = withListedMembers(config, textOf('127.0.0.1, db3', '127.0.0.1, db3:6380')).groups;

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { loadConfig } from '../../../src/config/load.js';
-import { problemsIn } from './load-text.js';
+import { loadText, problemsIn } from './load-text.js';
 
 const MINIMAL = `monitor:
   address: 10.0.0.5
@@ -11,13 +10,10 @@ groups:
     servers: [10.0.0.5, 10.0.0.6:6380]
 `;
 
-const context = {
-  hostName: 'ts01',
-  readReferencedFile: (path: string) => {
-    throw new Error(`ENOENT ${path}`);
-  },
+const readReferencedFile = (path: string) => {
+  throw new Error(`ENOENT ${path}`);
 };
-const load = (text: string) => loadConfig(text, 'q.yaml', context);
+const load = (text: string) => loadText(text, { readReferencedFile });
 
 const problemsOf = (text: string): string[] => problemsIn(() => load(text)).split('\n');
 
@@ -219,6 +215,16 @@ describe('loadConfig', () => {
       '4:21  monitor.peers[1]: is already listed, at monitor.peers[0] (found "10.0.0.6"); list each monitor once',
     ],
     [
+      'a peer on another host without a secret, with the command that creates one',
+      monitorWith('peers: [127.0.0.6, 10.0.0.6]'),
+      '2:3  monitor.secret_file: is required when peers are on other hosts; run (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, and set secret_file on every host',
+    ],
+    [
+      'a host name among IP addresses',
+      MINIMAL.replace('10.0.0.6:6380', 'ts02:6379'),
+      '6:25  groups[0].servers[1]: is a host name, but the monitors are listed by IP address (found "ts02:6379"); write each host in the same way everywhere: 10.0.0.5',
+    ],
+    [
       'equal ports',
       monitorWith('http_port: 26379'),
       '3:14  monitor.http_port: is the same as resp_port (found 26379); use different ports',
@@ -261,12 +267,16 @@ describe('loadConfig', () => {
     });
   }
 
-  it('refuses a host name among IP addresses, and gives the reason', () => {
-    expect(problemsOf(MINIMAL.replace('10.0.0.6:6380', 'ts02:6379'))).to.deep.equal([
-      'q.yaml:6:25  groups[0].servers[1]: is a host name, but the monitors are listed by IP address (found "ts02:6379"); ' +
-        'write each host in the same way everywhere: 10.0.0.5',
-    ]);
-  });
+  for (const line of [
+    'peers: [127.0.0.6, "[::1]:26380"]',
+    'peers: []',
+    'without_secret: anybody-may-command\n  peers: [10.0.0.6]',
+    'secret_file: secret\n  peers: [10.0.0.6]',
+  ]) {
+    it(`does not ask for a secret with ${line.replace('\n ', ',')}`, () => {
+      expect(problemsIn(() => loadText(monitorWith(line)))).to.equal('');
+    });
+  }
 
   it('reports every problem, in the order of the file', () => {
     const text = `monitor:
@@ -303,23 +313,9 @@ zzz: 1
   });
 
   it('never throws an unexpected error, whatever the text', () => {
-    const pieces = fc.constantFrom(
-      ...MINIMAL.split(/(\W)/),
-      '{',
-      '[',
-      '&a ',
-      '*a',
-      '!!x ',
-      '<<',
-      '\t',
-      '__proto__',
-      '0x',
-    );
-    fc.assert(
-      fc.property(fc.array(pieces, { maxLength: 40 }), (parts) => {
-        problemsOf(parts.join(''));
-      }),
-      { numRuns: 300 },
-    );
+    const special = ['{', '[', '&a ', '*a', '!!x ', '<<', '\t', '__proto__', '0x'];
+    const parts = fc.array(fc.constantFrom(...MINIMAL.split(/(\W)/), ...special), { maxLength: 40 });
+    const isHandled = fc.property(parts, (each) => void problemsOf(each.join('')));
+    fc.assert(isHandled, { numRuns: 300 });
   });
 });

@@ -2,7 +2,8 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { readConfig } from '../../../src/config/read.js';
 import { AppError } from '../../../src/platform/errors.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
+import { problemsIn } from './load-text.js';
 
 const BASE = `monitor:
   address: 10.0.0.5
@@ -26,15 +27,6 @@ describe('readConfig', () => {
     chmodSync(at(name), mode);
   };
   const read = (name = 'quorate.yaml') => readConfig(at(name), { hostName: 'ts01' });
-  const errorOf = (run: () => unknown): AppError => {
-    try {
-      run();
-    } catch (error) {
-      if (error instanceof AppError) return error;
-      throw error;
-    }
-    throw new Error('nothing was refused');
-  };
 
   it("reads a group's password file at each use, and keeps the last password while it is empty or missing", () => {
     const auth = read().groups[0]?.auth;
@@ -83,7 +75,7 @@ describe('readConfig', () => {
     put('secret', 'short\n', 0o600);
     put('pw', '\n', 0o600);
     put('ca.pem', 'x', 0o644);
-    expect(errorOf(read).message.replaceAll(`${at()}/`, '').split('\n')).to.deep.equal([
+    expect(problemsIn(read).replaceAll(`${at()}/`, '').split('\n')).to.deep.equal([
       'quorate.yaml:4:16  monitor.secret_file: names a file that contains a secret shorter than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
       'quorate.yaml:6:83  groups[0].auth.password_file: names an empty file (found "pw"); the file must contain only the password',
       'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); the file must contain a -----BEGIN block',
@@ -92,19 +84,18 @@ describe('readConfig', () => {
 
   it('refuses a configuration file that is missing or a directory', () => {
     mkdirSync(at('sub'));
-    expect(errorOf(() => read('none')))
-      .to.include({ code: 'E_CONFIG_FILE' })
-      .with.property('message')
-      .that.contains('ENOENT');
-    expect(errorOf(() => read('sub')).message).to.match(/cannot read the configuration .*: .* is a directory$/);
-    expect(errorOf(() => read('../../dev/null')).message).to.contain('cannot read the configuration');
+    expect(() => read('none'))
+      .to.throw(AppError, 'ENOENT')
+      .with.property('code', 'E_CONFIG_FILE');
+    expect(() => read('sub')).to.throw(AppError, /cannot read the configuration .*: .* is a directory$/);
+    expect(() => read('../../dev/null')).to.throw(AppError, 'cannot read the configuration');
   });
 
   it('also reads the operator password from a file', () => {
     put('quorate.yaml', BASE.replace('  secret_file', '  password_file: pw\n  secret_file'), 0o600);
     expect(read()).to.include({ password: 'pass word' });
     put('quorate.yaml', BASE.replace('  secret_file', '  password: p\n  password_file: pw\n  secret_file'), 0o600);
-    expect(errorOf(read).message).to.match(
+    expect(problemsIn(read)).to.match(
       /monitor\.password_file: cannot be used together with password .*; keep one of them$/,
     );
   });

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { DrainRecord } from '../../../src/monitor/drain-record.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { S } from '../../kit/worlds/lab.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const by = (owner: string, isForced = false) => ({ owner, reason: '', isForced });
 const outcomes = async (...requests: Promise<void>[]) =>

@@ -6,7 +6,7 @@ import { errorMessage } from '../../../src/platform/errors.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { createSealKey } from '../../../src/platform/seal.js';
 import { systemTimers } from '../../../src/platform/timers.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const KEY = '5e'.repeat(32);
 const LAPSE_MS = 60_000;

@@ -7,15 +7,14 @@ import { readHostFile } from '../../../src/config/read.js';
 import { TrackedFile } from '../../../src/monitor/host-file.js';
 import { openMonitor } from '../../../src/monitor/monitor.js';
 import { systemEnvironment } from '../../../src/monitor/system-environment.js';
-import type { Log } from '../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { listLog } from '../../kit/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../cli/ts-bed.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const HOSTS = ['127.0.83.1', '127.0.83.2', '127.0.83.3'] as const;
 const CLUSTER_SECRET = 'watchword, at least sixteen characters';
-const log: Log = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
 /** An in-process monitor with real ports and links. Its server is not running. */
 async function startMonitor(directory: string, address: string) {
@@ -29,7 +28,7 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${CLUSTER_
   );
   const read = () => readHostFile(file, { hostName: 'ts01' });
   const monitor = await openMonitor({
-    ...systemEnvironment({ log, lastLines: () => ['{"msg":"started"}'], crash: () => undefined }),
+    ...systemEnvironment({ log: listLog([]), lastLines: () => ['{"msg":"started"}'], crash: () => undefined }),
     file: new TrackedFile({ initial: read(), read, timers }),
     allowsSimulatedFailures: false,
   });

@@ -13,23 +13,19 @@ function stopped(version: number, master: string | null, voters = VOTERS): Relea
 
 describe('the final state of a removed group', () => {
   const others = ['c:1', 'd:1', 'e:1'].map(monitorId);
+  /** Host a has stopped it too, at version 1 and as its master. */
   const cases: readonly [string, Readonly<Record<string, ReleaseReport>>, { master: string | null } | null][] = [
-    ['is open while a majority runs it', { 'a:1': stopped(1, 'a:9'), 'b:1': { revision: 4, records: [] } }, null],
-    ['is open if only hosts without a vote have stopped', { 'a:1': stopped(1, 'a:9'), 'd:1': stopped(1, 'a:9') }, null],
-    ['is open if the voters have changed', { 'a:1': stopped(1, 'a:9'), 'b:1': stopped(2, 'a:9', others) }, null],
-    ['has the master of a majority', { 'a:1': stopped(1, 'a:9'), 'b:1': stopped(1, 'a:9') }, { master: 'a:9' }],
-    [
-      'has the master that a host has missed',
-      { 'a:1': stopped(1, 'a:9'), 'b:1': stopped(3, 'b:9') },
-      { master: 'b:9' },
-    ],
-    ['has no master during a failover', { 'a:1': stopped(1, 'a:9'), 'b:1': stopped(2, null) }, { master: null }],
-    [
-      'has no master if the others have forgotten it',
-      { 'a:1': stopped(1, 'a:9'), 'b:1': { revision: 7, records: [] } },
-      { master: null },
-    ],
+    ['is open while a majority runs it', { 'b:1': { revision: 4, records: [] } }, null],
+    ['is open if only hosts without a vote have stopped', { 'd:1': stopped(1, 'a:9') }, null],
+    ['is open if the voters have changed', { 'b:1': stopped(2, 'a:9', others) }, null],
+    ['has the master of a majority', { 'b:1': stopped(1, 'a:9') }, { master: 'a:9' }],
+    ['has the master that a host has missed', { 'b:1': stopped(3, 'b:9') }, { master: 'b:9' }],
+    ['has no master during a failover', { 'b:1': stopped(2, null) }, { master: null }],
+    ['has no master if the others have forgotten it', { 'b:1': { revision: 7, records: [] } }, { master: null }],
   ];
   for (const [title, reports, expected] of cases)
-    it(title, () => expect(finalStateOf(REMOVAL, new Map(Object.entries(reports)), VOTERS)).to.deep.equal(expected));
+    it(title, () => {
+      const all = new Map(Object.entries({ 'a:1': stopped(1, 'a:9'), ...reports }));
+      expect(finalStateOf(REMOVAL, all, VOTERS)).to.deep.equal(expected);
+    });
 });

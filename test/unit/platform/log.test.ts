@@ -6,7 +6,7 @@ import { AppError } from '../../../src/platform/errors.js';
 import { createLog, LogTail } from '../../../src/platform/log.js';
 import { readLogLines } from '../../kit/log-lines.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { useTempDirectory } from './temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('createLog', () => {
   const at = useTempDirectory();

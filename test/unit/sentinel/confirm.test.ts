@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
-import { World } from '../../../tools/simulator/world/world.js';
+import type { World } from '../../../tools/simulator/world/world.js';
 import { E, Lab, M, S, at, reportOf, voteOf } from '../../kit/worlds/lab.js';
-import { startFenced } from '../../kit/worlds/world-steps.js';
+import { startFenced, formedWorld } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 1500 };
 
@@ -34,14 +34,8 @@ describe('a master that lost its lease because of an election that nobody won', 
   });
 
   it('gets its lease back although half of the voters have promised a later epoch', () => {
-    const world = new World({
-      monitors: 4,
-      servers: 3,
-      settings: { lease, quorum: 2 },
-      prepare: (made) => startFenced(made, 1000),
-    });
-    world.runUntil('a healthy group', () => isHealthy(world));
-    world.run(1000);
+    const prepare = (made: World) => startFenced(made, 1000);
+    const world = formedWorld({ monitors: 4, servers: 3, settings: { lease, quorum: 2 }, prepare }, 1000);
     for (const n of [6, 7]) {
       const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;
       world.feed(n, { kind: 'received', from: M(5), message: { kind: 'release' } });

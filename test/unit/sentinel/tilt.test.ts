@@ -34,7 +34,7 @@ describe('a suspension of the monitor', () => {
 
   it('ends a candidacy', () => {
     const lab = Lab.healthy({ self: 5 });
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.askOrder(6, 5, 7);
     tick(lab.state, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');
     expect(lab.answer()).to.include({ isDone: false, code: 'E_TIMEOUT' });

@@ -3,8 +3,9 @@ import { expect } from 'chai';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
 import { stateIn } from '../../../src/store/state-reader.js';
 import type { Store } from '../../../src/store/store.js';
+import { refusal } from '../../kit/refusal.js';
 import { record, recordsOf } from './records.js';
-import { refusal, useStores } from './store-bed.js';
+import { useStores } from './store-bed.js';
 
 describe('the journal of the store', () => {
   const { file, open } = useStores();

@@ -5,8 +5,8 @@ import { expect } from 'chai';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { acquireLock } from '../../../src/store/lock.js';
 import { identify, isAlive } from '../../../src/platform/processes/process-identity.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
-import { refusal } from './store-bed.js';
+import { refusal } from '../../kit/refusal.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 
 describe('acquireLock', () => {
   const at = useTempDirectory();

@@ -1,8 +1,6 @@
-import { expect } from 'chai';
-import { AppError } from '../../../src/platform/errors.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { openStore, type Store } from '../../../src/store/store.js';
-import { useTempDirectory } from '../platform/temp-directory.js';
+import { useTempDirectory } from '../../kit/temp-directory.js';
 import { RUN_ID } from './records.js';
 
 /** Gives each test of a `describe` a data directory, and closes the stores that it has opened. */
@@ -25,9 +23,4 @@ export function useStores() {
     return store;
   };
   return { at, file, open };
-}
-
-export async function refusal(attempt: Promise<unknown>): Promise<AppError> {
-  const outcome = await attempt.catch((error: unknown) => error);
-  return outcome instanceof AppError ? outcome : expect.fail(`expected a refusal, but got ${String(outcome)}`);
 }

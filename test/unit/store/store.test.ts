@@ -1,12 +1,23 @@
-import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AppError } from '../../../src/platform/errors.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
 import { formatState } from '../../../src/store/state-format.js';
 import { stateIn } from '../../../src/store/state-reader.js';
+import { refusal } from '../../kit/refusal.js';
 import { RUN_ID, clusterAt, record, recordsOf } from './records.js';
-import { refusal, useStores } from './store-bed.js';
+import { useStores } from './store-bed.js';
 
 describe('openStore', () => {
   const { at, file, open } = useStores();
@@ -139,6 +150,10 @@ describe('openStore', () => {
     it('refuses a directory and a file that is too large', async () => {
       mkdirSync(file());
       expect((await refusal(open())).message).to.contain('it is not a regular file');
+      rmSync(file(), { recursive: true });
+      writeFileSync(file(), '');
+      truncateSync(file(), 65 * 1024 * 1024);
+      expect((await refusal(open())).message).to.contain('is larger than');
     });
   });
 

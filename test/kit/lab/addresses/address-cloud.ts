@@ -7,6 +7,7 @@ import type { Lab } from '../lab.js';
 import { namespaceName } from '../hosts/lifecycle.js';
 import type { MonitorPlan } from '../../../../tools/local-hosts/monitor-process.js';
 import type { MonitorProgram } from '../hosts/monitor-program.js';
+import { completeLines } from '../../complete-lines.js';
 
 /** The hooks that a monitor runs. */
 export type CloudVerb = 'claim' | 'release' | 'verify';
@@ -83,9 +84,7 @@ export class AddressCloud {
 
   /** The claims and releases so far. */
   calls(): readonly CloudCall[] {
-    const file = join(this.#dir, 'calls');
-    const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
-    return lines.map((line) => {
+    return completeLines(join(this.#dir, 'calls')).map((line) => {
       const [host, verb] = line.split(' ');
       return { host: Number(host), verb: verb as CloudVerb };
     });

@@ -10,6 +10,7 @@ import { wrongFrames } from '../watch/frames.js';
 import type { Lab } from '../lab.js';
 import { LAB_GROUP, quoratedProgram, type GroupSettings, type MonitorProgram } from '../hosts/monitor-program.js';
 import { AddressWatch, VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6 } from '../watch/watch.js';
+import { useLab } from '../use-lab.js';
 
 /** Monitors that move an address, and servers that listen on it. */
 export function addressProgram(settings: GroupSettings = {}): MonitorProgram {
@@ -28,6 +29,22 @@ export function bothFamiliesProgram(settings: GroupSettings = {}): MonitorProgra
   return addressProgram({
     virtual_addresses: wanted.map((address) => ({ address, interface: 'eth0' })),
     ...settings,
+  });
+}
+
+/** Like `useLab`, with a new watch for each test. A test begins when the master's host holds the addresses. */
+export function useAddressLab(
+  program: MonitorProgram,
+  addresses: readonly string[],
+  take: (lab: Lab, watch: AddressWatch, master: number) => void,
+): void {
+  let lab: Lab;
+  let watch: AddressWatch | undefined;
+  afterEach(() => watch?.stop());
+  useLab({ program }, (opened) => (lab = opened));
+  beforeEach(async () => {
+    watch = await watchLab(lab, addresses);
+    take(lab, watch, await masterWithAddress(lab, watch));
   });
 }
 

@@ -8,14 +8,9 @@ import type { VirtualAddress } from '../../../../src/config/config.js';
 import { bundled } from '../hosts/bundled.js';
 import type { Network } from '../hosts/network.js';
 
-export interface MoverPlan {
-  readonly addresses: readonly VirtualAddress[];
-  readonly hosts: readonly string[];
-}
-
 export type MoverCommand =
   | { readonly do: 'claim'; readonly forMs: number }
-  | { readonly do: 'prepare' | 'release' | 'report' | 'findings' | 'close' | 'serve' | 'left' }
+  | { readonly do: 'prepare' | 'release' | 'report' | 'findings' | 'serve' | 'left' }
   | { readonly do: 'connect' | 'announce' | 'flood'; readonly address: string };
 
 /** Parallel loops in a flood, each of which opens one connection after another. */
@@ -41,10 +36,10 @@ export class MoverClient {
   static async start(
     network: Network,
     host: number,
-    plan: MoverPlan,
+    addresses: readonly VirtualAddress[],
     prefix: readonly string[] = [],
   ): Promise<MoverClient> {
-    const command = [process.execPath, bundled('addresses/mover-host.ts'), JSON.stringify(plan)];
+    const command = [process.execPath, bundled('addresses/mover-host.ts'), JSON.stringify(addresses)];
     const client = new MoverClient(spawn('/usr/sbin/ip', [...network.inside(host), ...prefix, ...command]));
     await client.next();
     return client;

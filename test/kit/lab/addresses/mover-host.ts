@@ -2,15 +2,16 @@
 
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import type { VirtualAddress } from '../../../../src/config/config.js';
 import { announcementsOf } from '../../../../src/host/virtual-address/own/frames.js';
 import { openNetworkLink } from '../../../../src/host/virtual-address/own/network-interface.js';
 import { QuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { SOON_MS } from '../../soon.js';
-import { FLOOD_LANES, type MoverPlan, type MoverCommand } from './mover-client.js';
+import { FLOOD_LANES, type MoverCommand } from './mover-client.js';
 
-const plan = JSON.parse(process.argv[2] ?? '') as MoverPlan;
+const addresses = JSON.parse(process.argv[2] ?? '') as readonly VirtualAddress[];
 const { log } = createLog({ level: 'error', name: 'mover', onFault: () => undefined });
 const findings: string[] = [];
 const connections: Socket[] = [];
@@ -18,7 +19,8 @@ const ENOUGH_CONNECTIONS = 200;
 const MAX_CONNECTIONS = 5000;
 const mover = new QuorateMover({
   overridesConflicts: false,
-  ...plan,
+  addresses,
+  hosts: [],
   timers,
   log,
   onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
@@ -42,8 +44,6 @@ async function carryOut(request: MoverCommand): Promise<unknown> {
       return mover.report();
     case 'findings':
       return findings;
-    case 'close':
-      return (await mover.close()) ?? null;
     case 'serve':
       return new Promise((resolve) =>
         createServer((socket) => socket.on('error', () => undefined)).listen(7000, () => resolve(true)),

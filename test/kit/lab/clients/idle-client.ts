@@ -1,6 +1,6 @@
 // Controls a client that connects through a virtual address and then sends nothing (`idle-process.ts`).
 
-import { rmSync, existsSync, readFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
 import { PORTS } from '../../../../tools/local-hosts/free-ports.js';
@@ -8,6 +8,7 @@ import type { ProcessHandle } from '../../../../tools/local-hosts/process-handle
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import type { Lab } from '../lab.js';
 import { startScript } from '../hosts/lab-host.js';
+import { completeLines } from '../../complete-lines.js';
 
 /** The key that an idle client sets when it can write again. */
 export const IDLE_KEY = 'idle';
@@ -82,9 +83,7 @@ export interface IdleNote {
 }
 
 function readIdleNotes(file: string): readonly IdleNote[] {
-  if (!existsSync(file)) return [];
-  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
-  return lines.map((line) => {
+  return completeLines(file).map((line) => {
     const [at = '', what = '', text = ''] = line.split(' ');
     return { atMs: Number(at), what: what as IdleNote['what'], text };
   });

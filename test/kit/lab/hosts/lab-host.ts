@@ -46,8 +46,7 @@ export async function startServer(plan: HostPlan): Promise<ProcessHandle | null>
   const { number, site, program, network } = plan;
   const { address, dir, servers } = site;
   mkdirSync(dir, { recursive: true });
-  const argument = LAB_PORTS.map((port) => routeTo(address, port, dir));
-  await startScript({ script: 'hosts/relay.ts', name: `relay-${number}`, argument, host: number, dir, network });
+  await startRelay(network, { number, address, dir }, LAB_PORTS);
   if (!plan.hasServer) return null;
   const [first = address] = servers;
   const master = address === first ? null : { address: first, port: PORTS.redis };
@@ -66,6 +65,16 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
     return askRedis({ path: socket(which), password, command, timeoutMs: REQUEST_TIMEOUT_MS });
   };
   return { number, address, dir, server, monitor, socket, ask };
+}
+
+/** Makes these ports of a host reachable through Unix sockets in its directory. */
+export async function startRelay(
+  network: Network,
+  { number, address, dir }: Pick<LabHost, 'number' | 'address' | 'dir'>,
+  ports: readonly LabPort[],
+): Promise<void> {
+  const argument = ports.map((port) => routeTo(address, port, dir));
+  await startScript({ script: 'hosts/relay.ts', name: `relay-${number}`, argument, host: number, dir, network });
 }
 
 export function startScript({ script, name, argument, host, dir, network }: Script): Promise<ProcessHandle> {
@@ -93,7 +102,7 @@ export function startOn(network: Network, host: number, launch: Launch): Promise
 const LAB_PORTS: readonly LabPort[] = ['redis', 'resp', 'http'];
 
 /** A host with a name listens on all addresses, and its relay must work without DNS. */
-export function routeTo(address: string, port: LabPort, dir: string): Route {
+function routeTo(address: string, port: LabPort, dir: string): Route {
   return { socket: socketFile(dir, port), address: isHostName(address) ? '127.0.0.1' : address, port: PORTS[port] };
 }
 

@@ -95,14 +95,15 @@ export class AgentHost implements ContractServer {
   }
 
   /** Waits for a report that satisfies the condition. */
-  async reports(what: string, isWanted: (report: ServerReport) => boolean): Promise<ServerReport> {
+  async reports(what: string, isWanted: (report: ServerReport) => boolean, timeoutMs?: number): Promise<ServerReport> {
     const server = this.attach();
     const seen: ServerReport[] = [];
-    await waitFor(`${this.id} to report ${what}`, async () => {
+    const isReported = async (): Promise<boolean> => {
       const result = await server.probe(1000);
       if (result.kind === 'answered' && isWanted(result)) return seen.push(result) > 0;
       throw new Error(JSON.stringify(result));
-    }).finally(() => void server.close());
+    };
+    await waitFor(`${this.id} to report ${what}`, isReported, timeoutMs).finally(() => void server.close());
     return seen[0] as ServerReport;
   }
 
@@ -136,14 +137,8 @@ export class AgentHost implements ContractServer {
 
   /** Waits until a probe finds the server with its data, and linked if it follows a master. */
   async answers(): Promise<void> {
-    const server = this.attach();
-    const isAnswering = async (): Promise<boolean> => {
-      const result = await server.probe(1000);
-      if (result.kind === 'answered' && result.hasData && result.upstream?.isLinked !== false) return true;
-      throw new Error(JSON.stringify(result));
-    };
     // The server may have to be cloned first.
-    await waitFor(`${this.id} to answer`, isAnswering, 90_000).finally(() => void server.close());
+    await this.reports('its data', ({ hasData, upstream }) => hasData === true && upstream?.isLinked !== false, 90_000);
   }
 
   /** Waits until the agent has nothing left to prepare. */

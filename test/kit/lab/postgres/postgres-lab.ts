@@ -12,7 +12,7 @@ import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
 import { getDocument, getText } from '../hosts/host-sockets.js';
-import { routeTo, startOn, startScript } from '../hosts/lab-host.js';
+import { startOn, startRelay } from '../hosts/lab-host.js';
 import { beginLab } from '../hosts/lifecycle.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import { createNetwork, type Network } from '../hosts/network.js';
@@ -62,22 +62,10 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
     await files[0]?.server.create(files[0].inside);
     await options.prepare?.(files, network);
     const hosts = files.map(async (each, index) => {
-      const { number, address } = each;
-      const argument = [routeTo(address, 'http', each.dir)];
-      await startScript({
-        script: 'hosts/relay.ts',
-        name: `relay-${number}`,
-        argument,
-        host: number,
-        dir: each.dir,
-        network,
-      });
-      const agent = await startOn(network, number, each.server.agentLaunch(join(BIN, 'quorate-postgres')));
-      return {
-        ...each,
-        agent,
-        monitor: await startOn(network, number, launches[index] as ReturnType<typeof writeConfig>),
-      };
+      await startRelay(network, each, ['http']);
+      const agent = await startOn(network, each.number, each.server.agentLaunch(join(BIN, 'quorate-postgres')));
+      const monitor = await startOn(network, each.number, launches[index] as ReturnType<typeof writeConfig>);
+      return { ...each, agent, monitor };
     });
     return new PostgresLab({ hosts: await Promise.all(hosts), network, dir, close });
   } catch (error) {

@@ -1,10 +1,10 @@
 // Classifies captured ARP and neighbor discovery frames, and finds those in which a host wrongly claims an address.
 
-import { existsSync, readFileSync } from 'node:fs';
 import { readArp } from '../../../../src/host/virtual-address/own/arp.js';
 import { bytesOf, macText } from '../../../../src/platform/endpoint/ip-bytes.js';
 import { readNeighbour } from '../../../../src/host/virtual-address/own/neighbour.js';
 import type { Holding } from './holdings.js';
+import { completeLines } from '../../complete-lines.js';
 
 /**
  * What a frame says about an address. `announce-...`: the sender broadcasts that it holds the address. `answer`: it
@@ -76,9 +76,7 @@ export interface AttributedFrame extends HeardFrame {
 const HEARD_LATE_MS = 25;
 
 export function readHeard(file: string): readonly HeardFrame[] {
-  if (!existsSync(file)) return [];
-  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
-  return lines.map((line) => {
+  return completeLines(file).map((line) => {
     const [at = '', since = '', address = '', form = '', mac = ''] = line.split(' ');
     return { atMs: Number(at), sinceMs: Number(since), address, form: form as FrameForm, mac };
   });

@@ -1,6 +1,6 @@
 // The log of an address watcher, and what follows from it: which host held which address when.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { completeLines } from '../../complete-lines.js';
 
 /** The argument of `watcher.ts`. */
 export interface WatchPlan {
@@ -34,9 +34,7 @@ export interface Holding {
 }
 
 export function readWatched(file: string): readonly Watched[] {
-  if (!existsSync(file)) return [];
-  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
-  return lines.map((line) => {
+  return completeLines(file).map((line) => {
     const [at = '', address = '', text = '', last = ''] = line.split(' ');
     return { atMs: Number(at), address, text, lastMs: Number(last) };
   });

@@ -6,11 +6,23 @@ import { answered } from '../../../kit/contract/engine-contract.js';
 import { attach, closeAttached, TIMEOUT_MS } from '../../../kit/servers/redis-engine.js';
 import { freshRedis, freshReplica, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
+import { startRedisStub, type StubReplies } from '../../../kit/servers/redis-stub.js';
+import type { TcpStub } from '../../../kit/servers/tcp-stub.js';
 
-/** For `afterEach`: closes the connections of the engine, and stops the servers. */
+const stubs: TcpStub[] = [];
+
+/** For `afterEach`: closes the connections of the engine, and stops the servers and stubs. */
 export async function closeAll(): Promise<void> {
   await closeAttached();
   await stopAllRedis();
+  await Promise.all(stubs.splice(0).map((stub) => stub.close()));
+}
+
+/** A stub with these replies, as the engine sees it. */
+export async function attachStub(replies: StubReplies): Promise<EngineServer> {
+  const stub = await startRedisStub({ replies });
+  stubs.push(stub);
+  return attach(stub.id);
 }
 
 /** A master and its linked replica, each also as the engine sees it. */

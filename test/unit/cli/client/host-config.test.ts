@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { readAddresses, readHostConfig } from '../../../../src/cli/client/host-config.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('the monitor that ts finds in quorate.yaml', () => {
   const at = useTempDirectory();

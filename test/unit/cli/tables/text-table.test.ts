@@ -2,14 +2,12 @@ import { expect } from 'chai';
 import { widthOf } from '../../../../src/cli/terminal/io.js';
 import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderTextTable } from '../../../../src/cli/tables/text-table.js';
-import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { serversWith } from '../../../kit/monitor/sample-snapshot.js';
 import { sampleGroup } from '../../../kit/monitor/sample-group.js';
+import { S } from '../../../kit/worlds/lab.js';
 
 function tableWith(kind: 'ok' | 'degraded', width = Number.POSITIVE_INFINITY): string {
-  const { servers } = sampleSnapshot();
-  const group = sampleGroup({
-    servers: servers.map((server) => (server.role === 'master' ? { ...server, status: { kind } } : server)),
-  });
+  const group = sampleGroup({ servers: serversWith(S(5), { status: { kind } }) });
   return `\n${renderServerTable(group, { width })}`;
 }
 

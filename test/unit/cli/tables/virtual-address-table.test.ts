@@ -19,12 +19,13 @@ const viewsOf = (answers: readonly VirtualAddressesDocument[], silent: readonly 
 const unaware = (host: string): VirtualAddressesDocument => ({ ...answerOf(host), addresses: [] });
 
 const here = { is_assigned: true, held_seconds: 50, lifetime_seconds: 3 };
+const HOLDER = answerOf('10.0.0.5', here);
 
 describe('the virtual address table', () => {
   const { bed, run } = useMonitor();
 
   it('has one row per address, with every host that confirms it', () => {
-    const views = viewsOf([answerOf('10.0.0.5', here), answerOf('10.0.0.6'), answerOf('10.0.0.7')]);
+    const views = viewsOf([HOLDER, answerOf('10.0.0.6'), answerOf('10.0.0.7')]);
     expect(views[0]).to.include({ is_ok: true });
     expect(`\n${renderVirtualAddressTable(views)}`).to.equal(`
 Group      Address        Should Be At    Is At     Since    Kernel Lease    Confirmed By
@@ -33,41 +34,29 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
 `);
   });
 
-  const cases: readonly (readonly [
-    what: string,
-    answers: readonly VirtualAddressesDocument[],
-    silent: string[],
-    text: string,
-  ])[] = [
-    [
-      'two hosts hold it',
-      [answerOf('10.0.0.5', here), answerOf('10.0.0.6', here)],
-      [],
-      '2 hosts hold it: 10.0.0.5 and 10.0.0.6',
-    ],
+  type Case = readonly [what: string, answers: readonly VirtualAddressesDocument[], text: string, silent?: string[]];
+  const cases: readonly Case[] = [
+    ['two hosts hold it', [HOLDER, answerOf('10.0.0.6', here)], '2 hosts hold it: 10.0.0.5 and 10.0.0.6'],
     [
       'three hosts hold it',
-      [answerOf('10.0.0.5', here), answerOf('10.0.0.6', here), answerOf('10.0.0.7', here)],
-      [],
+      [HOLDER, answerOf('10.0.0.6', here), answerOf('10.0.0.7', here)],
       '3 hosts hold it: 10.0.0.5, 10.0.0.6 and 10.0.0.7',
     ],
     [
       'a host with a server has a different configuration',
-      [unaware('10.0.0.6'), answerOf('10.0.0.5', here)],
-      [],
+      [unaware('10.0.0.6'), HOLDER],
       '! 10.0.0.100/32: 10.0.0.6 is not configured for it: add the same virtual_addresses to its quorate.yaml',
     ],
-    ['no host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6')], [], 'nowhere'],
-    ['another host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6', here)], [], '10.0.0.6'],
+    ['no host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6')], 'nowhere'],
+    ['another host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6', here)], '10.0.0.6'],
     [
       'a host reports a problem',
       [answerOf('10.0.0.5', { ...here, problem: 'eth0 is down' })],
-      [],
       '10.0.0.5: eth0 is down',
     ],
-    ['a host did not respond', [answerOf('10.0.0.5', here)], ['10.0.0.6:26379'], '10.0.0.6:26379 did not respond'],
+    ['a host did not respond', [HOLDER], '10.0.0.6:26379 did not respond', ['10.0.0.6:26379']],
   ];
-  for (const [what, answers, silent, text] of cases) {
+  for (const [what, answers, text, silent] of cases) {
     it(`reports a problem when ${what}`, () => {
       const views = viewsOf(answers, silent);
       expect(views.every((view) => view.is_ok)).to.equal(false);
@@ -76,7 +65,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   }
 
   it('is complete even if the first host to respond has no server and knows of no address', () => {
-    const views = viewsOf([unaware('10.0.0.1'), answerOf('10.0.0.5', here)]);
+    const views = viewsOf([unaware('10.0.0.1'), HOLDER]);
     expect(views).to.have.length(1);
     expect(views[0]).to.deep.include({ group: 'telemetry', is_at: ['10.0.0.5'], is_ok: true });
   });
@@ -101,7 +90,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
 
   it('counts a host as confirming only if it sees the address at the MAC address of its holder', () => {
     const other = answerOf('10.0.0.6', { mac_address: '02:00:00:00:00:09' });
-    const views = viewsOf([answerOf('10.0.0.5', here), other, answerOf('10.0.0.7', { mac_address: null })]);
+    const views = viewsOf([HOLDER, other, answerOf('10.0.0.7', { mac_address: null })]);
     expect(views[0]?.confirmed_by).to.deep.equal([]);
   });
 

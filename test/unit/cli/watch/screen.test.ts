@@ -1,10 +1,11 @@
 import { expect } from 'chai';
-import { serverId, type GroupSnapshot, type Status } from '../../../../sentinel/index.js';
+import type { GroupSnapshot, Status } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/watch/keys.js';
 import { renderScreen, type ScreenOptions } from '../../../../src/cli/watch/screen.js';
 import { applyPreview, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { localTime } from '../../../../src/platform/values/times.js';
-import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { serversWith } from '../../../kit/monitor/sample-snapshot.js';
+import { S } from '../../../kit/worlds/lab.js';
 import { watching, watchingAll } from './sample-state.js';
 
 const FRESH: ScreenOptions = { width: 80, height: 24, hasColor: false, ageMs: 0, isLate: false, nowUnixMs: 0 };
@@ -20,17 +21,14 @@ function drawn(state: WatchState, options: Partial<ScreenOptions> = {}): string 
 
 /** A group whose master has this status, and a note. */
 function withMasterStatus(status: Status): Partial<GroupSnapshot> {
-  const [master, ...replicas] = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'].map(serverId);
   return {
-    servers: [
-      sampleServer({ server: master!, status }),
-      ...replicas.map((server) => sampleServer({ server, role: 'replica' })),
-    ],
+    servers: serversWith(S(5), { status }),
     notes: [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' }],
   };
 }
 
 const DEGRADED = withMasterStatus({ kind: 'degraded' });
+const CHANGE = { id: '1', at: '2027-01-15T08:00:00.000Z', event: 'master-changed', details: [] };
 
 describe('the screen of ts watch', () => {
   it('shows every column at 80x24, and a problem of another group', () => {
@@ -131,24 +129,16 @@ q quit  ? help  Enter details
   });
 
   it('shows the latest changes below the notes', () => {
-    const at = '2027-01-15T08:00:00.000Z';
-    const change = { id: '1', at, event: 'master-changed', text: '10.0.0.5 is the master now.', details: [] };
+    const change = { ...CHANGE, text: '10.0.0.5 is the master now.' };
     const state = watching(DEGRADED);
     const text = drawn({ ...state, snapshot: { ...state.snapshot, history: [change, change] } });
-    const line = `  ${localTime(new Date(at))}  10.0.0.5 is the master now.`;
+    const line = `  ${localTime(new Date(change.at))}  10.0.0.5 is the master now.`;
     expect(text).to.include(`\n\n  On 10.0.0.5 eth0 is down.\n\n${line}\n${line}\n`);
   });
 
   it('shows as many changes as fit', () => {
-    const at = '2027-01-15T08:00:00.000Z';
     const state = watching({});
-    const history = Array.from({ length: 50 }, (_, place) => ({
-      id: '',
-      at,
-      event: '',
-      text: `${place}.`,
-      details: [],
-    }));
+    const history = Array.from({ length: 50 }, (_, place) => ({ ...CHANGE, text: `${place}.` }));
     const text = drawn({ ...state, snapshot: { ...state.snapshot, history } }, { width: 80, height: 40 });
     expect(text).to.match(/ 0\.\n[^]* 29\.\nq quit .*\n$/);
   });

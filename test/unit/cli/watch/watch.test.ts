@@ -2,12 +2,13 @@ import { PassThrough } from 'node:stream';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { expect } from 'chai';
 import type { GroupDocument } from '../../../../src/api/group.js';
+import type { Io } from '../../../../src/cli/terminal/io.js';
 import { AppError } from '../../../../src/platform/errors.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
-import { serverId } from '../../../../sentinel/index.js';
-import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { waitFor } from '../../../kit/wait-for.js';
+import { S } from '../../../kit/worlds/lab.js';
+import { useHttpBed } from '../../ports/http/use-http-bed.js';
 import { ts, type TsResult } from '../ts-bed.js';
 
 /** An in-memory terminal and its screen contents. */
@@ -26,20 +27,16 @@ function createTerminal() {
 }
 
 describe('ts watch', () => {
-  let beds: readonly HttpBed[];
-  let at: readonly string[];
-  beforeEach(async () => {
-    beds = [await startHttpBed(), await startHttpBed()];
-    at = beds.flatMap(({ server }) => ['--monitor', `127.0.0.1:${server.port}`]);
-  });
-  afterEach(() => Promise.all(beds.map(({ server }) => server.close())));
+  const [bed, next] = [useHttpBed(), useHttpBed()];
+  const watch = (words: readonly string[], surroundings?: Partial<Io>) =>
+    ts(['watch', ...words, '--monitor', bed.address, '--monitor', next.address], surroundings);
 
   /** Runs it while the operator does something, and then quits. */
   async function whileWatching(
     action: (terminal: ReturnType<typeof createTerminal>) => Promise<void>,
   ): Promise<TsResult> {
     const opened = createTerminal();
-    const run = ts(['watch', '--interval', '0.1', ...at], { openTerminal: () => opened.terminal });
+    const run = watch(['--interval', '0.1'], { openTerminal: () => opened.terminal });
     await waitFor('the first table', () => opened.screen().includes('> 10.0.0.5  master'));
     await action(opened);
     opened.type('q');
@@ -50,16 +47,16 @@ describe('ts watch', () => {
 
   it('shows changes as they occur', async () => {
     const result = await whileWatching(async ({ screen }) => {
-      beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
+      bed.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
       await waitFor('the new state', () => screen().includes('telemetry: no-quorum'));
     });
     expect(result).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' });
   });
 
   it('starts with all groups if there are several, and opens the selected one', async () => {
-    beds[0]!.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     const { terminal, screen, type } = createTerminal();
-    const run = ts(['watch', '--interval', '0.1', ...at], { openTerminal: () => terminal });
+    const run = watch(['--interval', '0.1'], { openTerminal: () => terminal });
     await waitFor('the list', () => /> telemetry +redis[^]* billing +redis/.test(screen()));
     type('j\r');
     await waitFor('the group', () => screen().includes('billing: ok'));
@@ -71,16 +68,17 @@ describe('ts watch', () => {
 
   it('continues with another monitor when one does not respond, and reports it', async () => {
     await whileWatching(async ({ screen }) => {
-      const [gone, next] = beds.map(({ server }) => `127.0.0.1:${server.port}`);
-      await beds[0]!.server.close();
-      await waitFor('the message', () => screen().includes(`${gone} did not respond. Switched to ${next}.`));
-      expect(screen()).to.include(`From ${next}, 0s ago.`);
+      await bed.server.close();
+      await waitFor('the message', () =>
+        screen().includes(`${bed.address} did not respond. Switched to ${next.address}.`),
+      );
+      expect(screen()).to.include(`From ${next.address}, 0s ago.`);
     });
   });
 
   it('reports why its snapshot is stale when no monitor responds', async () => {
     await whileWatching(async ({ screen }) => {
-      for (const { server } of beds) await server.close();
+      for (const { server } of [bed, next]) await server.close();
       await waitFor('the reason', () => /STALE: data is \ds old; no monitor responded:/.test(screen()));
       expect(screen()).to.include('connection refused').and.to.include('> 10.0.0.5  master');
     });
@@ -88,11 +86,10 @@ describe('ts watch', () => {
 
   /** Starts a switchover and waits for its preview. */
   async function startSwitchover({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
-    const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
-    beds[0]!.supervisor.preview = () => ({ kind: 'switchover', master: master!, former: former!, timeoutMs: 5000 });
+    bed.supervisor.preview = () => ({ kind: 'switchover', master: S(6), former: S(5), timeoutMs: 5000 });
     type('m');
     await waitFor('the preview', () => screen().includes('10.0.0.6:6379 would become the master'));
-    expect(beds[0]!.supervisor.requests).to.deep.equal([]);
+    expect(bed.supervisor.requests).to.deep.equal([]);
   }
 
   it('previews a change, applies it once confirmed, and shows the result', async () => {
@@ -100,7 +97,7 @@ describe('ts watch', () => {
       await startSwitchover(terminal);
       terminal.type('y');
       await waitFor('the answer', () => terminal.screen().includes('the order is set'));
-      expect(beds[0]!.supervisor.requests).to.deep.equal([
+      expect(bed.supervisor.requests).to.deep.equal([
         { group: 'telemetry', change: { kind: 'failover', acceptLossBytes: 0, isPlanned: true } },
       ]);
     });
@@ -108,7 +105,7 @@ describe('ts watch', () => {
 
   it('shows why a change was refused', async () => {
     await whileWatching(async (terminal) => {
-      beds[0]!.supervisor.answer = { isDone: false, code: 'E_BUSY', text: 'another change is under way' };
+      bed.supervisor.answer = { isDone: false, code: 'E_BUSY', text: 'another change is under way' };
       await startSwitchover(terminal);
       terminal.type('y');
       await waitFor('the refusal', () => terminal.screen().includes('another change is under way [E_BUSY]'));
@@ -117,10 +114,10 @@ describe('ts watch', () => {
 
   it('reports that a change may still complete if the operator quits early', async () => {
     const { stderr } = await whileWatching(async (terminal) => {
-      beds[0]!.supervisor.answer = new Promise(() => undefined);
+      bed.supervisor.answer = new Promise(() => undefined);
       await startSwitchover(terminal);
       terminal.type('y');
-      await waitFor('the request', () => beds[0]!.supervisor.requests.length > 0);
+      await waitFor('the request', () => bed.supervisor.requests.length > 0);
     });
     expect(stderr).to.equal('ts: interrupted, but the monitors may still complete the change: see ts show server\n');
   });
@@ -133,7 +130,7 @@ describe('ts watch', () => {
   });
 
   it('suggests another command if there is no terminal', async () => {
-    const { exitCode, stderr } = await ts(['watch', ...at], { openTerminal: () => null });
+    const { exitCode, stderr } = await watch([], { openTerminal: () => null });
     expect([exitCode, stderr]).to.deep.equal([
       64,
       'ts: ts watch requires a terminal [E_USAGE]\nWithout one, use ts watch --json or ts show server.\n',
@@ -145,10 +142,10 @@ describe('ts watch', () => {
     const after: typeof systemTimers.after = (ms, run) => {
       if (ms !== 7000) return systemTimers.after(ms, run);
       if (++refreshes === 2) throw new AppError('E_TIMEOUT', 'the test is over');
-      beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
+      bed.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
       return systemTimers.after(0, run);
     };
-    const { stdout } = await ts(['watch', '--json', '--interval', '7', ...at], { timers: { ...systemTimers, after } });
+    const { stdout } = await watch(['--json', '--interval', '7'], { timers: { ...systemTimers, after } });
     const lines = stdout.trimEnd().split('\n');
     expect(lines.map((line) => (JSON.parse(line) as { groups: GroupDocument[] }).groups[0]?.has_quorum)).to.deep.equal([
       true,
@@ -158,7 +155,7 @@ describe('ts watch', () => {
 
   for (const interval of ['0', '1s', '-1', '4000']) {
     it(`refuses an interval of ${interval}`, async () => {
-      const { exitCode, stderr } = await ts(['watch', '--interval', interval, ...at]);
+      const { exitCode, stderr } = await watch(['--interval', interval]);
       expect(exitCode).to.equal(64);
       expect(stderr).to.include(`--interval must be a number of seconds from 0.1 to 3600, not "${interval}"`);
     });

@@ -27,8 +27,6 @@ ${own}${given.more ?? ''}`;
 
 const load = (given: Given = {}) => loadText(textOf(given));
 
-const problemOf = (given: Given) => problemsIn(() => load(given));
-
 describe('keepalived in the configuration', () => {
   it('needs a router ID, and has a default for every other key', () => {
     const { keepalived, groups } = load();
@@ -67,18 +65,17 @@ describe('keepalived in the configuration', () => {
     });
   });
 
-  const SECOND = `  - name: other
+  const second = (routerId: number, trackFile: string) => `  - name: other
     engine: redis
     servers: [10.0.0.5:7000, 10.0.0.6:7000]
     virtual_addresses: [{ address: 10.0.0.101/32, interface: eth0 }]
     address_mode: keepalived
-    keepalived: { virtual_router_id: ID, track_file: FILE }
+    keepalived: { virtual_router_id: ${routerId}, track_file: ${trackFile} }
 `;
-  const second = (id: string, file: string) => SECOND.replace('ID', id).replace('FILE', file);
 
   const REFUSED: readonly (readonly [what: string, given: Given, says: string])[] = [
     ['no settings for keepalived', { keepalived: null }, 'groups[0].address_mode: requires keepalived settings'],
-    ['a router ID above 255', { more: second('256', '/o') }, 'virtual_router_id: is not a number in range'],
+    ['a router ID above 255', { more: second(256, '/o') }, 'virtual_router_id: is not a number in range'],
     ['a name that is too long', { name: 'x'.repeat(65) }, 'groups[0].name: is too long for keepalived'],
     ['servers on one host', { servers: '10.0.0.5:1, 10.0.0.5:2' }, 'groups[0].servers: are all on one host'],
     [
@@ -131,25 +128,24 @@ describe('keepalived in the configuration', () => {
     ],
     [
       'the same router ID twice',
-      { more: second('51', '/o') },
+      { more: second(51, '/o') },
       'groups[1].keepalived.virtual_router_id: is already used, at groups[0].keepalived.virtual_router_id',
     ],
     [
       'the same track file twice',
-      { keepalived: ', track_file: /o', more: second('52', '/o') },
+      { keepalived: ', track_file: /o', more: second(52, '/o') },
       'groups[1].keepalived.track_file: is already used, at groups[0].keepalived.track_file',
     ],
   ];
   for (const [what, given, says] of REFUSED) {
     it(`is refused with ${what}`, () => {
-      expect(problemOf(given)).to.include(says);
+      expect(problemsIn(() => load(given))).to.include(says);
     });
   }
 
   it('can be used by several groups, each with its own router ID and track file', () => {
-    expect(
-      load({ more: second('52', '/o') }).groups.map(({ keepalived }) => keepalived?.virtualRouterId),
-    ).to.deep.equal([51, 52]);
+    const { groups } = load({ more: second(52, '/o') });
+    expect(groups.map(({ keepalived }) => keepalived?.virtualRouterId)).to.deep.equal([51, 52]);
   });
 
   it('causes a warning when keepalived does not move the addresses, and then its file is not checked', () => {

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { readDrift } from '../../../../src/config/cluster/drift.js';
 import { readConfig } from '../../../../src/config/read.js';
 import { formatState } from '../../../../src/store/state-format.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 import { groupStateOf, M, recordOf, S } from '../../../kit/worlds/lab.js';
 
 const FILE = `monitor:

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { convertKeepalivedConf } from '../../../../src/config/keepalived-conf/convert.js';
 import { ts } from '../../cli/ts-bed.js';
 import { loadText } from '../load-text.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const PAIR = `vrrp_script alive {
   script "killall -0 haproxy"

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { AgentLink } from '../../../../src/engines/postgres/agent-link/client.js';
 import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const COMMAND = { kind: 'status', group: null } as const;
 const DONE = '{"kind":"done"}\n';

@@ -1,9 +1,9 @@
-import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { expect } from 'chai';
 import { postgresSetup } from '../../../../src/engines/postgres/setup/setup.js';
 import { errorMessage } from '../../../../src/platform/errors.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 import { settingsOf } from './kit.js';
 
 type Files = Readonly<Record<string, string>>;
@@ -13,21 +13,18 @@ const CONF = 'etc/postgresql.conf';
 const AUTO = 'data/postgresql.auto.conf';
 
 describe("the files that the master's PostgreSQL configuration names", () => {
-  let top: string;
+  const at = useTempDirectory();
 
-  beforeEach(() => void (top = mkdtempSync(join(tmpdir(), 'quorate-named-'))));
-  afterEach(() => rmSync(top, { recursive: true }));
-
-  /** Replaces the host in `top`. In the files, `~` stands for that directory. */
+  /** Replaces the host in the test's directory. In the files, `~` stands for that directory. */
   function install(files: Files, configFile: string) {
-    rmSync(top, { recursive: true });
+    rmSync(at(), { recursive: true });
     const database = { 'data/PG_VERSION': '15', 'data/global/pg_control': '12345678', [configFile]: 'port = 5432' };
     for (const [name, text] of Object.entries({ ...database, ...files })) {
-      mkdirSync(dirname(join(top, name)), { recursive: true });
-      writeFileSync(join(top, name), text.replaceAll('~', top));
+      mkdirSync(dirname(at(name)), { recursive: true });
+      writeFileSync(at(name), text.replaceAll('~', at()));
     }
-    if (process.getuid?.() === 0) chownSync(join(top, 'data'), NOBODY, NOBODY);
-    const paths = { data_dir: join(top, 'data'), bin_dir: join(top, 'bin'), config_file: join(top, configFile) };
+    if (process.getuid?.() === 0) chownSync(at('data'), NOBODY, NOBODY);
+    const paths = { data_dir: at('data'), bin_dir: at('bin'), config_file: at(configFile) };
     return { engineKeys: { postgres: settingsOf(paths) }, servers: [], auth: null, tls: null };
   }
 
@@ -35,15 +32,15 @@ describe("the files that the master's PostgreSQL configuration names", () => {
   async function lacking(masters: Files, own: Files = {}, configFile = CONF): Promise<string | null> {
     const description = postgresSetup.describe?.(install(masters, CONF));
     const group = install(own, configFile);
-    const [found] = await postgresSetup.find({ configFiles: [top], known: [{ group, port: 5432 }] });
+    const [found] = await postgresSetup.find({ configFiles: [at()], known: [{ group, port: 5432 }] });
     if (found === undefined) throw new Error('found no server');
-    const host = { address: '10.0.0.6', directory: top, currentPassword: null };
+    const host = { address: '10.0.0.6', directory: at(), currentPassword: null };
     return found.planReplica({ ...host, group, description, replacesData: false }).then(
       () => null,
       (error: unknown) =>
         errorMessage(error)
           .replace(/^.*? names: /, '')
-          .replaceAll(top, '~'),
+          .replaceAll(at(), '~'),
     );
   }
 

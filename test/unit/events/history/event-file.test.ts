@@ -5,7 +5,7 @@ import type { Entry } from '../../../../src/events/history/event-list.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { entry } from './entries.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('the event file', () => {
   const at = useTempDirectory();

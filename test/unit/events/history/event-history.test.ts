@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { EventHistory } from '../../../../src/events/history/event-history.js';
+import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { M } from '../../../kit/worlds/lab.js';
 import { entry } from './entries.js';
@@ -24,38 +25,15 @@ function createCluster(hosts: readonly number[], groups = ['g']) {
       }
     };
     const file = { entries: [], append: () => undefined, close: async () => undefined };
-    const log = { warn: (_fields: object, text: string) => void logged.push(text) };
-    histories.set(
-      M(n),
-      new EventHistory({
-        file,
-        monitor: M(n),
-        groups,
-        timers,
-        nowUnixMs: () => timers.nowMs(),
-        log,
-        send,
-        isBusy: () => load.isBusy,
-      }),
-    );
+    const surroundings = { timers, nowUnixMs: () => timers.nowMs(), log: listLog(logged), isBusy: () => load.isBusy };
+    histories.set(M(n), new EventHistory({ ...surroundings, file, monitor: M(n), groups, send }));
   }
-  const of = (n: number): EventHistory => {
-    const history = histories.get(M(n));
-    if (history === undefined) throw new TypeError(`there is no host ${n}`);
-    return history;
-  };
-  return {
-    timers,
-    cut,
-    sent,
-    logged,
-    load,
-    of,
-    idsOn: (n: number) =>
-      of(n)
-        .events('g')
-        .map(({ id }) => id),
-  };
+  const of = (n: number): EventHistory => histories.get(M(n)) ?? expect.fail(`there is no host ${n}`);
+  const idsOn = (n: number) =>
+    of(n)
+      .events('g')
+      .map(({ id }) => id);
+  return { timers, cut, sent, logged, load, of, idsOn };
 }
 
 describe('the event history', () => {
@@ -129,7 +107,7 @@ describe('the event history', () => {
     of(5).receive(M(6), 'another group', { kind: 'entries', entries: [entry(6, 3)] });
     timers.advance(10_000);
     expect(idsOn(5)).to.deep.equal([entry(6, 2).event.id]);
-    expect(logged).to.deep.equal(['invalid events from a peer']);
+    expect(logged).to.deep.equal(['warn: invalid events from a peer']);
     expect(sent.length).to.be.below(20);
   });
 });

@@ -5,23 +5,13 @@ import { entry } from './entries.js';
 describe('the events of a group', () => {
   it('are sorted by number, regardless of arrival order', () => {
     const list = createEventList();
-    for (const [n, number] of [
-      [5, 100],
-      [5, 300],
-      [6, 200],
-    ] as const) {
-      list.add(entry(n, number));
-    }
+    for (const each of [entry(5, 100), entry(5, 300), entry(6, 200)]) list.add(each);
     expect(list.entries().map(({ number }) => number)).to.deep.equal([100, 200, 300]);
   });
 
   it('contain no duplicates', () => {
     const list = createEventList();
-    expect([list.add(entry(5, 100)), list.add(entry(5, 100)), list.add(entry(5, 99))]).to.deep.equal([
-      true,
-      false,
-      false,
-    ]);
+    expect([100, 100, 99].map((number) => list.add(entry(5, number)))).to.deep.equal([true, false, false]);
     expect(list.events()).to.have.length(1);
   });
 

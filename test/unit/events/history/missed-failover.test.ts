@@ -36,24 +36,12 @@ const ROWS: readonly (readonly [reason: string, events: readonly EventDocument[]
       reported(7, 40, 'master-up'),
     ],
   ],
-  ['no other server has taken over yet', [reported(6, 1, 'server-down'), reported(6, 2, 'master-down')]],
+  ['no other server has taken over yet', lost(1)],
   [
     'no replica can be promoted',
-    [
-      reported(6, 1, 'server-down'),
-      reported(6, 2, 'master-down'),
-      reported(6, 3, 'no-successor', 'no replica can be promoted'),
-      reported(6, 9, 'master-up'),
-    ],
+    [...lost(1), reported(6, 3, 'no-successor', 'no replica can be promoted'), reported(6, 9, 'master-up')],
   ],
-  [
-    'A was not elected',
-    [
-      reported(6, 1, 'server-down'),
-      reported(6, 2, 'master-down'),
-      reported(6, 3, 'election-lost', 'A was not elected'),
-    ],
-  ],
+  ['A was not elected', [...lost(1), reported(6, 3, 'election-lost', 'A was not elected')]],
 ];
 
 describe('a failover that did not happen', () => {

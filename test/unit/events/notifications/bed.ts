@@ -56,6 +56,10 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     },
     ...changes,
   });
+  const greet = (n: number, peer: number): void => {
+    of(n).history.greet(M(peer));
+    of(n).notifier.greet(M(peer));
+  };
   const start = (n: number, { hasChannel = true } = {}): void => {
     const disk = disks.get(n) ?? { entries: [], done: {} };
     const write = (changed: Partial<typeof disk>): void => {
@@ -75,24 +79,15 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
       ...common,
       channels: hasChannel ? [channelOf(n)] : [],
       history,
-      file: {
-        done: disk.done,
-        save: (done) => write({ done: done() }),
-        close: async () => undefined,
-      },
+      file: { done: disk.done, save: (done) => write({ done: done() }), close: async () => undefined },
       isLive: (_group, monitor) => [...monitors.keys()].some((other) => M(other) === monitor),
       send: send('notifier', n),
     });
     monitors.set(n, { history, notifier });
     for (const other of monitors.keys()) {
       if (other === n) continue;
-      for (const [a, b] of [
-        [n, other],
-        [other, n],
-      ] as const) {
-        monitors.get(a)?.history.greet(M(b));
-        monitors.get(a)?.notifier.greet(M(b));
-      }
+      greet(n, other);
+      greet(other, n);
     }
   };
   const of = (n: number): Monitor => {

@@ -5,10 +5,13 @@ import { entry } from '../history/entries.js';
 import { M } from '../../../kit/worlds/lab.js';
 
 const CHANGE = { event: 'master-changed', id: 'g/3/7/master-changed/10.0.0.6:6379' };
-const heard = (n: number, number: number) => entry(n, number, { event: 'monitor-connected', data: { monitor: M(7) } });
 const NO_SUCCESSOR = { event: 'no-successor', master: '10.0.0.5:6379' };
 const down = (n: number, number: number) =>
   entry(n, number, { event: 'server-down', data: { server: '10.0.0.5:6379' } });
+const heard = (number: number) => entry(5, number, { event: 'monitor-connected', data: { monitor: M(7) } });
+const lost = (number: number) => entry(5, number, { event: 'monitor-disconnected', data: { monitor: M(7) } });
+/** The events of host 5 have been delivered up to this number. */
+const doneUpTo = (number: number, since = 0): Done => ({ upTo: { [M(5)]: number }, since });
 
 describe('pending events', () => {
   const NOTHING: Done = { upTo: {}, since: 0 };
@@ -18,7 +21,7 @@ describe('pending events', () => {
     [
       "are those after each monitor's last delivered event",
       [entry(5, 1), entry(6, 2), entry(5, 3)],
-      { upTo: { [M(5)]: 1 }, since: 0 },
+      doneUpTo(1),
       [2, 3],
     ],
     [
@@ -31,7 +34,7 @@ describe('pending events', () => {
     [
       'exclude a change that was already sent, even if its first report arrives late',
       [entry(6, 1, CHANGE), entry(5, 2, CHANGE)],
-      { upTo: { [M(5)]: 2 }, since: 0 },
+      doneUpTo(2),
       [],
     ],
     ['include an observation by several monitors once', [down(5, 1), down(6, 2), down(7, 9000)], NOTHING, [1]],
@@ -50,18 +53,13 @@ describe('pending events', () => {
     [
       'include the lack of a successor once, even if the first report was already sent',
       [entry(5, 1, NO_SUCCESSOR), entry(6, 20_000, NO_SUCCESSOR), entry(5, 40_000, NO_SUCCESSOR)],
-      { upTo: { [M(5)]: 1 }, since: 0 },
+      doneUpTo(1),
       [],
     ],
     [
       'include the return of a monitor if its loss was notified',
-      [
-        heard(5, 1),
-        entry(5, 2, { event: 'monitor-disconnected', data: { monitor: M(7) } }),
-        heard(5, 3),
-        heard(5, 20_000),
-      ],
-      { upTo: { [M(5)]: 2 }, since: 0 },
+      [heard(1), lost(2), heard(3), heard(20_000)],
+      doneUpTo(2),
       [3],
     ],
     [
@@ -70,12 +68,7 @@ describe('pending events', () => {
       { upTo: {}, since: 10 },
       [11],
     ],
-    [
-      'include new events from a monitor whose clock is slow',
-      [entry(5, 1), entry(5, 2)],
-      { upTo: { [M(5)]: 1 }, since: 10 },
-      [2],
-    ],
+    ['include new events from a monitor whose clock is slow', [entry(5, 1), entry(5, 2)], doneUpTo(1, 10), [2]],
   ];
   for (const [title, entries, done, pending] of CASES) {
     it(title, () => {

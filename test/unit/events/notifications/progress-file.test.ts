@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { openProgressFile } from '../../../../src/events/notifications/progress-file.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('the progress file', () => {
   const at = useTempDirectory();

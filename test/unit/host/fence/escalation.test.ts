@@ -27,18 +27,9 @@ interface Site {
 describe('the escalation', () => {
   let lines: string[];
 
-  const runEscalation = async ({
-    fence,
-    dismiss = OK,
-    block,
-    kill,
-    suspend,
-    lastResort = 'kill',
-    hasPacketFilter = true,
-    hasUnixSocket = false,
-    keepsClients = false,
-    mayAskAgain = false,
-  }: Site) => {
+  const runEscalation = async (site: Site) => {
+    const { fence, dismiss = OK, block, kill, suspend, lastResort = 'kill' } = site;
+    const { hasPacketFilter = true, hasUnixSocket = false, keepsClients = false, mayAskAgain = false } = site;
     lines = [];
     const timers = createManualTimers();
     const reports: FenceAttempt[] = [];
@@ -82,68 +73,58 @@ describe('the escalation', () => {
   const answers: FenceResult = { isDone: false, reason: 'says BUSY', server: 'answers' };
   const silent: FenceResult = { isDone: false, reason: 'is silent', server: 'silent' };
 
-  const cases: readonly [string, Site, readonly string[], boolean][] = [
-    ['ends when the server refuses writes', { fence: REFUSED }, ['refuse done', 'disconnect done'], true],
+  const cases: readonly [title: string, site: Site, methods: readonly string[], isDone?: false][] = [
+    ['ends when the server refuses writes', { fence: REFUSED }, ['refuse done', 'disconnect done']],
     [
       'leaves clients connected if asked to',
       { fence: REFUSED, keepsClients: true },
       ['refuse done', 'disconnect skipped'],
-      true,
     ],
     [
       'ends although clients cannot be disconnected',
       { fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } },
       ['refuse done', 'disconnect failed'],
-      true,
     ],
-    ['ends if no process listens', { fence: { isDone: false, reason: 'gone', server: 'gone' } }, ['refuse done'], true],
+    ['ends if no process listens', { fence: { isDone: false, reason: 'gone', server: 'gone' } }, ['refuse done']],
     [
       'blocks a server that responds but cannot be fenced',
       { fence: answers, block: done('blocked') },
       ['refuse failed', 'disconnect done', 'block done'],
-      true,
     ],
     [
       'kills a server that cannot be blocked',
       { fence: answers, kill: done('killed') },
       ['refuse failed', 'disconnect done', 'block skipped', 'kill done'],
-      true,
     ],
     [
       'only blocks a hung server',
       { fence: silent, block: done('blocked'), kill: done('killed') },
       ['refuse failed', 'block done'],
-      true,
     ],
     [
       'blocks a hung server after three more attempts if it may ask again',
       { fence: silent, block: done('blocked'), mayAskAgain: true },
       ['refuse failed', 'refuse failed', 'refuse failed', 'refuse failed', 'block done'],
-      true,
     ],
     [
       'kills a hung server if there is no packet filter',
       { fence: silent, hasPacketFilter: false, block: done('blocked'), kill: done('killed') },
       ['refuse failed', 'kill done'],
-      true,
     ],
     [
       'kills a hung server that listens on a Unix socket',
       { fence: silent, hasUnixSocket: true, block: done('blocked'), kill: done('killed') },
       ['refuse failed', 'block done', 'kill done'],
-      true,
     ],
     [
       'suspends a hung server that it may not kill',
       { fence: silent, lastResort: 'suspend', kill: done('killed'), suspend: done('suspended') },
       ['refuse failed', 'block skipped', 'suspend done'],
-      true,
     ],
     [
       'suspends a hung server that has begun to save',
       { fence: silent, kill: skipped('is saving'), suspend: done('suspended') },
       ['refuse failed', 'block skipped', 'kill skipped', 'suspend done'],
-      true,
     ],
     [
       'fails if a block is not enough, and there is no last resort',
@@ -155,7 +136,6 @@ describe('the escalation', () => {
       'continues when a fencing method times out',
       { fence: answers, block: 'never', kill: done('killed') },
       ['refuse failed', 'disconnect done', 'block failed', 'kill done'],
-      true,
     ],
     [
       'fails if all fencing methods fail',
@@ -170,16 +150,7 @@ describe('the escalation', () => {
       false,
     ],
   ];
-  it('warns if a fencing method failed, but not if clients may stay connected', async () => {
-    await runEscalation({ fence: REFUSED, keepsClients: true });
-    expect(lines).to.deep.equal(['info: fence', 'info: fence']);
-    await runEscalation({ fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } });
-    expect(lines).to.deep.equal(['info: fence', 'warn: fence']);
-    await runEscalation({ fence: silent });
-    expect(lines.filter((line) => line.startsWith('warn'))).to.have.length.above(1);
-  });
-
-  for (const [name, site, methods, isDone] of cases) {
+  for (const [name, site, methods, isDone = true] of cases) {
     it(name, async () => {
       const escalated = await runEscalation(site);
       expect(escalated.methods).to.deep.equal(methods);
@@ -188,6 +159,15 @@ describe('the escalation', () => {
       expect(lines).to.have.length(methods.length);
     });
   }
+
+  it('warns if a fencing method failed, but not if clients may stay connected', async () => {
+    await runEscalation({ fence: REFUSED, keepsClients: true });
+    expect(lines).to.deep.equal(['info: fence', 'info: fence']);
+    await runEscalation({ fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } });
+    expect(lines).to.deep.equal(['info: fence', 'warn: fence']);
+    await runEscalation({ fence: silent });
+    expect(lines.filter((line) => line.startsWith('warn'))).to.have.length.above(1);
+  });
 
   it('continues after a fencing method that throws an error', async () => {
     const { methods } = await runEscalation({ fence: answers, dismiss: 'breaks', kill: done('killed') });

@@ -14,6 +14,17 @@ const [REDIS, VOLUME] = [serverId('10.0.0.6:6379'), serverId('10.0.0.6:2049')];
 /** Linux has at most 32 watchdog devices. */
 const device = '/dev/watchdog99';
 
+/** The watchdog of one group, whose program answers with `ask`. */
+function watchdogWith(ask: (request: string) => Promise<ProgramAnswer>, options: { device?: string } = {}) {
+  const timers = createManualTimers();
+  const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers, ...options });
+  return { timers, watchdog: new Watchdog({ program, timers, log: listLog([]) }) };
+}
+
+function answering(...lines: string[]): () => Promise<ProgramAnswer> {
+  return async () => ({ isAnswered: true, line: lines.shift() ?? '' });
+}
+
 async function concernsAfter(watchdog: Watchdog, order: WatchdogCommand): Promise<string> {
   watchdog.follow(order);
   await watchdog.settled();
@@ -33,24 +44,20 @@ describe('a watchdog device that two groups share', () => {
   });
 
   it('is not armed before the first lease of a new group', async () => {
-    const [timers, asked] = [createManualTimers(), [] as string[]];
+    const asked: string[] = [];
     const ask = (request: string) => {
       asked.push(request.split(' ')[0] ?? '');
       return Promise.resolve({ isAnswered: true, line: 'done' } as const);
     };
-    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), device, timers });
-    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    const { watchdog } = watchdogWith(ask, { device });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 800, isProvisional: true });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
     expect(asked).to.deep.equal(['admit', 'renew']);
   });
 
   it('is disarmed repeatedly until the helper has tried it, and then left alone', async () => {
-    const timers = createManualTimers();
-    const answers = ['done untried', 'failed busy', 'done', 'failed asked once too often'];
-    const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
-    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), device, timers });
-    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    const ask = answering('done untried', 'failed busy', 'done', 'failed asked once too often');
+    const { watchdog, timers } = watchdogWith(ask, { device });
     for (const expected of ['none', '(busy)', 'none', 'none']) {
       expect(await concernsAfter(watchdog, { kind: 'disarm', server: REDIS })).to.include(expected);
       timers.advance(1000);
@@ -60,11 +67,7 @@ describe('a watchdog device that two groups share', () => {
 
 describe('the packet filter', () => {
   it('is relied on only while it is armed, and its latest command has succeeded', async () => {
-    const timers = createManualTimers();
-    const answers = ['done', 'failed no such table', 'done', 'done'];
-    const ask = () => Promise.resolve({ isAnswered: true, line: answers.shift() ?? '' } as const);
-    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers });
-    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    const { watchdog } = watchdogWith(answering('done', 'failed no such table', 'done', 'done'));
     const renewals = [5000, 6000, 7000].map((untilMs) => ({ kind: 'renew', server: REDIS, untilMs }) as const);
     const relied = [watchdog.isFiltering()];
     for (const command of [...renewals, { kind: 'disarm', server: REDIS } as const]) {
@@ -75,17 +78,14 @@ describe('the packet filter', () => {
   });
 
   it('is disarmed again, ever more rarely, after a renewal that a stalled program may yet execute', async () => {
-    const timers = createManualTimers();
-    const [startMs, disarmedAtMs] = [timers.nowMs(), [] as number[]];
-    const ask = async (request: string): Promise<ProgramAnswer> => {
+    const disarmedAtMs: number[] = [];
+    const { watchdog, timers } = watchdogWith(async (request): Promise<ProgramAnswer> => {
       if (request.startsWith('renew')) return { isAnswered: false, reason: 'no answer' };
-      disarmedAtMs.push(timers.nowMs() - startMs);
+      disarmedAtMs.push(timers.nowMs());
       return { isAnswered: true, line: 'done' };
-    };
-    const program = new WatchdogProgram({ uptimeAfter, open: () => ({ ask }), timers });
-    const watchdog = new Watchdog({ program, timers, log: listLog([]) });
+    });
     await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
-    for (; timers.nowMs() - startMs < 20_000; timers.advance(1000))
+    for (; timers.nowMs() < 20_000; timers.advance(1000))
       await concernsAfter(watchdog, { kind: 'disarm', server: REDIS });
     expect(disarmedAtMs).to.deep.equal([0, 1000, 2000, 4000, 8000, 16_000]);
   });

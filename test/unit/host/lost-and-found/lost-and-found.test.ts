@@ -6,7 +6,7 @@ import { createLostStore } from '../../../../src/host/lost-and-found/lost-store.
 import { LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../../../src/platform/timers.js';
 import { M, S, at, reportOf } from '../../../kit/worlds/lab.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
 const FENCED: FenceResult = { isDone: true, position: null, warning: null };
@@ -52,7 +52,7 @@ describe('saving the diverged writes of a server', () => {
     { fenced = FENCED, isBlocked = false, by = lostAndFound, probe = SILENT }: Surroundings = {},
   ) =>
     by.save({
-      server: { ...serverOf(copy, fenced), probe },
+      server: { ...plainServer(fenced), copyDivergedWrites: copy, probe },
       master: S(6),
       reference: REFERENCE,
       isBlocked,
@@ -71,7 +71,7 @@ describe('saving the diverged writes of a server', () => {
     lostAndFound.note(S(5), at(1005));
     now += 3000;
     lostAndFound.note(S(5), at(1017));
-    const result = await save((order) => writeDump(order));
+    const result = await save(writeDump);
     const [entry] = await lostAndFound.list();
     expect(result).to.deep.equal({
       isDone: true,
@@ -113,15 +113,12 @@ describe('saving the diverged writes of a server', () => {
   it('copies nothing from a server that may still accept writes', async () => {
     const refused = { isDone: false, reason: 'it answers nothing', server: 'silent' } as const;
     const result = await save(() => Promise.reject(new Error('it was copied')), { fenced: refused });
-    expect(result).to.deep.equal({
-      isDone: false,
-      reason: 'cannot fence the server: it answers nothing',
-    });
+    expect(result).to.deep.equal({ isDone: false, reason: 'cannot fence the server: it answers nothing' });
   });
 
   it('copies from a server that denies the fence command, provided that its port is blocked', async () => {
     const fenced = { isDone: false, reason: 'it answers NOPERM', server: 'answers' } as const;
-    const result = await save((order) => writeDump(order), { fenced, isBlocked: true });
+    const result = await save(writeDump, { fenced, isBlocked: true });
     expect([result.isDone, (await lostAndFound.list()).length]).to.deep.equal([true, 1]);
   });
 
@@ -129,7 +126,7 @@ describe('saving the diverged writes of a server', () => {
     freeBytes = 0;
     const result = await save(async () => ({ kind: 'nothing', why: 'it holds no keys', position: null }));
     expect(result).to.deep.equal({ isDone: true, position: null });
-    expect(await save((order) => writeDump(order)))
+    expect(await save(writeDump))
       .to.have.property('reason')
       .that.contains('are free in');
   });
@@ -175,7 +172,7 @@ describe('saving the diverged writes of a server', () => {
   });
 
   it('removes expired entries while the servers are probed', async () => {
-    await save((order) => writeDump(order));
+    await save(writeDump);
     now += 3_600_000;
     lostAndFound.note(S(5), at(1));
     expect(await lostAndFound.list()).to.deep.equal([]);
@@ -195,24 +192,20 @@ describe('saving the diverged writes of a server', () => {
         order.mayCopyAll ? writeDump(order) : { kind: 'large', isUnderway: isUnderway() };
 
     it('copies the lost part immediately', async () => {
-      expect(await save((order) => writeDump(order), { by: elsewhere })).to.have.property('isDone', true);
+      expect(await save(writeDump, { by: elsewhere })).to.have.property('isDone', true);
       expect(now).to.equal(NOW);
     });
 
     it('leaves a full copy to the local monitor, and makes it itself after ten seconds', async () => {
-      await save(
-        large(() => false),
-        { by: elsewhere },
-      );
+      const copy = large(() => false);
+      await save(copy, { by: elsewhere });
       expect(now - NOW).to.be.within(10_000, 12_000);
       expect(await lostAndFound.list()).to.have.length(1);
     });
 
     it('waits as long as another monitor copies the data', async () => {
-      await save(
-        large(() => now < NOW + 60_000),
-        { by: elsewhere },
-      );
+      const copy = large(() => now < NOW + 60_000);
+      await save(copy, { by: elsewhere });
       expect(now - NOW).to.be.within(60_000, 62_000);
     });
 
@@ -248,10 +241,6 @@ interface Surroundings {
 }
 
 type Copy = (order: CopyRequest) => Promise<CopyResult>;
-
-function serverOf(copyDivergedWrites: Copy, fenced: FenceResult): EngineServer {
-  return { ...plainServer(fenced), copyDivergedWrites };
-}
 
 function plainServer(fenced: FenceResult): EngineServer {
   const done = async () => ({ isDone: true, position: null }) as const;

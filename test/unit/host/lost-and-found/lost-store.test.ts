@@ -7,7 +7,7 @@ import {
   NoSpaceError,
   type LostStoreOptions,
 } from '../../../../src/host/lost-and-found/lost-store.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 import { manifestOf } from './sample-manifest.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');

@@ -31,6 +31,17 @@ async function findingsOn(
   );
 }
 
+async function onlyFindingOn(host: Partial<HostView>): Promise<string | undefined> {
+  const findings = await findingsOn(host);
+  expect(findings).to.have.length(1);
+  return findings[0];
+}
+
+/** A process, as `runningMonitor` or `serverProcess` finds it. */
+function running(pid: number, owner: string | null, capabilities = NO_RIGHTS) {
+  return async () => ({ pid, owner, capabilities });
+}
+
 const withInterface = (change: Parameters<typeof interfaceWith>[0]): Partial<HostView> => ({
   inspectInterface: () => Promise.resolve(interfaceWith(change)),
 });
@@ -40,6 +51,9 @@ const copy = (address: string, validSeconds: number | null, prefix = 32) => ({
   interfaceIndex: 2,
   validSeconds,
 });
+/** The MAC address that responds for each of these addresses. */
+const withMacs = (macs: Record<string, string>) =>
+  withInterface({ macs: new Map(Object.entries(macs).map(([address, mac]) => [address, [mac]])) });
 const withCopy = (...copies: readonly ReturnType<typeof copy>[]) =>
   withInterface({ all: [...(QUIET.all ?? []), ...copies], own: [...QUIET.own, ...copies] });
 const HOOKS = `    address_mode: hooks
@@ -55,13 +69,7 @@ describe('the preflight check of a host', () => {
       addresses: "{ address: 'fd00::100', interface: eth0 }",
     };
     const isOwnAddress = (host: string) => host === 'fd00::5';
-    const answering = (mac: string) =>
-      withInterface({
-        macs: new Map([
-          ['fd00::6', [MAC]],
-          ['fd00::100', [mac]],
-        ]),
-      });
+    const answering = (mac: string) => withMacs({ 'fd00::6': MAC, 'fd00::100': mac });
     expect(await findingsOn({ isOwnAddress, ...answering(MAC) }, given)).to.deep.equal([]);
     expect((await findingsOn({ isOwnAddress, ...answering('02:00:00:00:00:77') }, given)).join()).to.include(
       'in use by another machine',
@@ -90,9 +98,8 @@ describe('the preflight check of a host', () => {
     ['no carrier', 'has no carrier on this host; check its cable or switch'],
   ] as const) {
     it(`reports the interface state "${state}", and no other problem that this causes`, async () => {
-      const findings = await findingsOn(withInterface({ state, all: [], own: [] }));
-      expect(findings).to.have.length(1);
-      expect(findings[0]).to.include(`problem virtual_addresses[0].interface: ${says}`);
+      const finding = await onlyFindingOn(withInterface({ state, all: [], own: [] }));
+      expect(finding).to.include(`problem virtual_addresses[0].interface: ${says}`);
     });
   }
 
@@ -118,18 +125,16 @@ describe('the preflight check of a host', () => {
   });
 
   it('reports an address that was added without a lifetime, whatever its prefix, but not the one that Quorate has added', async () => {
-    const findings = await findingsOn(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
-    expect(findings).to.have.length(1);
-    expect(findings[0]).to.include(
+    const finding = await onlyFindingOn(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
+    expect(finding).to.include(
       'problem virtual_addresses[0].address: is statically configured on this host, as 10.0.0.100/24;',
     );
     expect(await findingsOn(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
   });
 
   it("warns if the host's own address is dynamic", async () => {
-    const findings = await findingsOn(withInterface({ all: [copy('10.0.0.5', 3600, 24)] }));
-    expect(findings).to.have.length(1);
-    expect(findings[0]).to.match(/^warning .*10\.0\.0\.5 is assigned dynamically/);
+    const finding = await onlyFindingOn(withInterface({ all: [copy('10.0.0.5', 3600, 24)] }));
+    expect(finding).to.match(/^warning .*10\.0\.0\.5 is assigned dynamically/);
   });
 
   it('accepts an address without a lifetime if keepalived moves it', async () => {
@@ -137,20 +142,15 @@ describe('the preflight check of a host', () => {
   });
 
   it('reports another machine that responds for the address', async () => {
-    const findings = await findingsOn(withInterface({ macs: new Map([['10.0.0.100', [MAC]]]) }));
-    expect(findings).to.have.length(1);
-    expect(findings[0]).to.include(
+    const finding = await onlyFindingOn(withMacs({ '10.0.0.100': MAC }));
+    expect(finding).to.include(
       `problem virtual_addresses[0].address: in use by another machine: ${MAC} on eth0 responds`,
     );
   });
 
   for (const host of ['10.0.0.6', '10.0.0.1']) {
     it(`accepts a reply from the host ${host} of this group`, async () => {
-      const macs = new Map([
-        ['10.0.0.100', [MAC]],
-        [host, [MAC]],
-      ]);
-      expect(await findingsOn(withInterface({ macs }))).to.deep.equal([]);
+      expect(await findingsOn(withMacs({ '10.0.0.100': MAC, [host]: MAC }))).to.deep.equal([]);
     });
   }
 
@@ -169,30 +169,17 @@ describe('the preflight check of a host', () => {
   });
 
   it('names the capabilities that the running monitor is missing', async () => {
-    const capabilities = ALL_RIGHTS & ~(1n << 13n);
-    const findings = await findingsOn({
-      runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),
-    });
-    expect(findings).to.have.length(1);
-    expect(findings[0]).to.include(
-      'problem virtual_addresses[0].address: the local monitor (process 812) is missing CAP_NET_RAW;',
-    );
-    expect(findings[0]).to.include('run the monitor as its service: systemctl restart quorated');
-    expect(
-      await findingsOn({
-        runningMonitor: () => Promise.resolve({ pid: 812, capabilities, owner: null }),
-        offers: () => true,
-      }),
-    ).to.be.empty;
+    const runningMonitor = running(812, null, ALL_RIGHTS & ~(1n << 13n));
+    expect(await onlyFindingOn({ runningMonitor }))
+      .to.include('problem virtual_addresses[0].address: the local monitor (process 812) is missing CAP_NET_RAW;')
+      .and.include('run the monitor as its service: systemctl restart quorated');
+    expect(await findingsOn({ runningMonitor, offers: () => true })).to.deep.equal([]);
   });
 
   it('warns that the network was not checked if the user is unprivileged', async () => {
-    const findings = await findingsOn({ capabilities: () => Promise.resolve(NO_RIGHTS) });
-    expect(findings).to.have.length(1);
-    expect(findings[0]).to.match(
-      /^warning .*: this user is missing CAP_NET_ADMIN and CAP_NET_RAW, so the network was not probed/,
-    );
-    expect(findings[0]).to.include('run this as root');
+    expect(await onlyFindingOn({ capabilities: () => Promise.resolve(NO_RIGHTS) }))
+      .to.match(/^warning .*: this user is missing CAP_NET_ADMIN and CAP_NET_RAW, so the network was not probed/)
+      .and.include('run this as root');
   });
 
   describe('and of its server', () => {
@@ -210,8 +197,7 @@ describe('the preflight check of a host', () => {
     });
 
     it('reports that the server cannot be killed, but only if that is certain', async () => {
-      const runningMonitor: HostView['runningMonitor'] = () =>
-        Promise.resolve({ pid: 812, capabilities: NO_RIGHTS, owner: null });
+      const runningMonitor = running(812, null);
       const user = 'it runs as the user valkey, and quorate-process as redis';
       expect((await serverFindings(replying(`skipped ${user}`))).join()).to.include(
         `${UNKILLABLE}: ${user}; run systemctl edit quorate-process@ and set User=`,
@@ -225,13 +211,6 @@ describe('the preflight check of a host', () => {
       expect(await serverFindings({})).to.deep.equal([]);
     });
 
-    const running =
-      (pid: number, owner: string | null, capabilities = NO_RIGHTS) =>
-      async () => ({
-        pid,
-        owner,
-        capabilities,
-      });
     for (const [what, server, isFine] of [
       ['the user of the monitor', running(406, '0 0 a'), true],
       ['another user', running(406, '999 999 a'), false],
@@ -274,10 +253,8 @@ describe('the preflight check of a host', () => {
 
   it('warns of a power fence that cannot be run', async () => {
     const more = "    power_fence: { command: [/power, '{host}'], check: ['true'] }\n";
-    const findings = await findingsOn(
-      { whyNotRun: (program) => (program === '/power' ? 'does not exist' : null) },
-      { more },
-    );
+    const whyNotRun = (program: string) => (program === '/power' ? 'does not exist' : null);
+    const findings = await findingsOn({ whyNotRun }, { more });
     expect(findings.map((line) => line.split(';')[0])).to.deep.equal([
       'warning power_fence.command[0]: does not exist',
     ]);

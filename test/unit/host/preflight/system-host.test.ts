@@ -4,7 +4,7 @@ import { missingIn, readCapabilities } from '../../../../src/host/preflight/host
 import { createSystemHost } from '../../../../src/host/preflight/system-host.js';
 import { identify } from '../../../../src/platform/processes/process-identity.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('this host', () => {
   const at = useTempDirectory();

@@ -29,7 +29,13 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
   const onFinding = (finding: VirtualAddressFinding) => void findings.push(finding);
   const mover: VirtualAddressMover = new HooksMover({ addresses: ADDRESSES, hooks: HOOKS, run, timers, onFinding });
   const count = (name: string) => ran.filter((each) => each.startsWith(name)).length;
-  return { timers, ran, count, answers, findings, mover };
+  /** Advances time, with all pending work done before and after. */
+  const pass = async (ms: number): Promise<void> => {
+    await rest();
+    timers.advance(ms);
+    await rest();
+  };
+  return { timers, pass, ran, count, answers, findings, mover };
 }
 
 describe('addresses that are moved by hooks', () => {
@@ -123,65 +129,53 @@ describe('addresses that are released by hooks', () => {
   });
 
   it('report the first failure, and are retried with a backoff from 1 s to 30 s until they succeed', async () => {
-    const { mover, timers, count, answers } = moverWith({ release: 'over the quota' });
+    const { mover, pass, count, answers } = moverWith({ release: 'over the quota' });
     expect(await mover.release(100)).to.deep.equal({ isDone: false, reason: 'release: over the quota' });
     for (const [place, waitMs] of [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000].entries()) {
-      await rest();
-      timers.advance(waitMs - 1);
-      await rest();
+      await pass(waitMs - 1);
       expect(count('release')).to.equal(place + 1);
-      timers.advance(1);
-      await rest();
+      await pass(1);
       expect(count('release')).to.equal(place + 2);
     }
     answers['release'] = null;
-    timers.advance(30_000);
-    await rest();
-    timers.advance(60_000);
-    await rest();
+    await pass(30_000);
+    await pass(60_000);
     expect(count('release')).to.equal(9);
     expect((await mover.report())[0]?.problem).to.equal(null);
   });
 
   for (const answer of ['over the quota', HANGS] as const) {
     it(`delay no caller beyond the end of the lease when the hook's result is "${answer}"`, async () => {
-      const { mover, timers } = moverWith({ release: answer });
+      const { mover, pass } = moverWith({ release: answer });
       await mover.claim(1000, 1000);
       if (answer !== HANGS) expect(await mover.release(100)).to.have.property('isDone', false);
       let result: unknown = null;
       void mover.release(100).then((value) => (result = value));
-      await rest();
-      timers.advance(999);
-      await rest();
+      await pass(999);
       expect(result).to.equal(null);
-      timers.advance(1);
-      await rest();
+      await pass(1);
       expect(result).to.deep.equal(DONE);
     });
   }
 
   it('are cancelled by the next claim', async () => {
-    const { mover, timers, count } = moverWith({ release: HANGS });
+    const { mover, timers, pass, count } = moverWith({ release: HANGS });
     const releasing = mover.release(100);
     timers.advance(100);
     expect(await releasing).to.deep.equal(DONE);
     expect(await mover.claim(5000, 1000)).to.deep.equal(DONE);
-    timers.advance(4000);
-    await rest();
+    await pass(4000);
     expect(count('release')).to.equal(1);
   });
 
   it('delay closing the mover by at most three seconds', async () => {
-    const { mover, timers, count } = moverWith({ release: HANGS });
+    const { mover, pass, count } = moverWith({ release: HANGS });
     await mover.claim(60_000, 1000);
     let isClosed = false;
     void mover.close().then(() => (isClosed = true));
-    await rest();
-    timers.advance(2999);
-    await rest();
+    await pass(2999);
     expect([count('release'), isClosed]).to.deep.equal([1, false]);
-    timers.advance(1);
-    await rest();
+    await pass(1);
     expect(isClosed).to.equal(true);
   });
 

@@ -86,13 +86,11 @@ describe('the backup schedule', () => {
   ];
   for (const [title, facts, expected, change] of cases)
     it(title, () => {
-      const jobs = [5, 6, 7].map((n) => [n, dueJob(facts, () => sampleSnapshot({ self: M(n), ...change }))?.kind]);
-      expect(
-        jobs
-          .filter(([, kind]) => kind !== undefined)
-          .flat()
-          .join(' '),
-      ).to.equal(expected);
+      const jobs = [5, 6, 7].flatMap((n) => {
+        const job = dueJob(facts, () => sampleSnapshot({ self: M(n), ...change }));
+        return job ? `${n} ${job.kind}` : [];
+      });
+      expect(jobs.join(' ')).to.equal(expected);
     });
 
   it('reports a backup that is overdue', () => {
@@ -104,6 +102,8 @@ describe('the backup schedule', () => {
 
 describe('the retention of backups', () => {
   const backups = [on(1), on(2), on(3), on(4)];
+  const repositoryWith = (settings: Partial<BackupSettings>) =>
+    factsOf({ keep: 1, ...settings }, { 7: { backups, verifications: verified(null, 1) } }, { method: 'repository' });
   const cases: readonly (readonly [string, BackupFacts, string])[] = [
     ['counts those of all hosts', factsOf({ keep: 2 }, { 6: { backups }, 7: { backups: [on(5)] } }), '1,2,3'],
     ['measures the age from the newest', factsOf({ max_age: 2 * DAY }, { 7: { backups } }), '1'],
@@ -112,15 +112,8 @@ describe('the retention of backups', () => {
       factsOf({ keep: 1 }, { 7: { backups, verifications: verified(null, 1, 2) } }),
       '1,3',
     ],
-    ...(
-      [
-        ['keeps it in a repository while verifications are scheduled', { interval: DAY }, '2,3'],
-        ['does not let it hold a repository for ever otherwise', { interval: DAY, verify: false }, '1,2,3'],
-      ] as const
-    ).map(([title, settings, expected]) => {
-      const reports = { 7: { backups, verifications: verified(null, 1) } };
-      return [title, factsOf({ keep: 1, ...settings }, reports, { method: 'repository' }), expected] as const;
-    }),
+    ['keeps it in a repository while verifications are scheduled', repositoryWith({ interval: DAY }), '2,3'],
+    ['does not let it hold a repository for ever otherwise', repositoryWith({ interval: DAY, verify: false }), '1,2,3'],
     ['removes nothing after a failure', factsOf({ keep: 1 }, { 6: FAILED, 7: { backups } }), ''],
     [
       'lets no bad backup push out a good one',

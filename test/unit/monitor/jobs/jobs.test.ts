@@ -6,7 +6,7 @@ import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { HOSTS, sampleHostFile, TELEMETRY } from '../../../kit/monitor/sample-host-file.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('the job schedule of a monitor that has just started', () => {
   const path = useTempDirectory();

@@ -1,30 +1,17 @@
-import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect } from 'node:net';
 import { expect } from 'chai';
-import { monitorId } from '../../../../sentinel/index.js';
 import { readAddress, type Address } from '../../../../src/platform/endpoint/host-port.js';
 import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { connectRawPeer, linkUp, portOf, rawPeerOn, useMonitors } from './link-bed.js';
+import { connectRawPeer, GREETING, linkUp, rawPeerOn, useListeners, useMonitors } from './link-bed.js';
 
 const SECRET = 'open sesame';
 
 describe('peers/links under attack', () => {
-  const ends: (() => unknown)[] = [];
   const start = useMonitors({ secret: SECRET });
-  const listen = async (host: string, onSocket: (socket: Socket) => void) => {
-    const server: Server = createServer(onSocket);
-    server.listen(0, host);
-    await once(server, 'listening');
-    ends.push(() => server.close());
-    return monitorId(`${host}:${portOf(server)}`);
-  };
-
-  afterEach(async () => {
-    for (const end of ends.splice(0).toReversed()) await end();
-  });
+  const listen = useListeners();
 
   it('refuse a replay of an earlier link', async () => {
     const recorded: Buffer[] = [];
@@ -87,7 +74,6 @@ describe('peers/links under attack', () => {
 
   /** A linked pair with a man in the middle, who can read and modify the dialler's data. */
   async function linkedThrough(pass: (bytes: Buffer) => Buffer) {
-    const sockets: Socket[] = [];
     let target: Address | null = null;
     const middle = await listen('127.0.66.2', (near) => {
       const far = connect(target ?? { host: '127.0.66.3', port: 1 });
@@ -95,9 +81,8 @@ describe('peers/links under attack', () => {
       far.on('data', (bytes: Buffer) => near.write(bytes));
       far.on('close', () => near.destroy());
       near.on('close', () => far.destroy());
-      for (const socket of [near, far]) sockets.push(socket.on('error', () => undefined));
+      for (const socket of [near, far]) socket.on('error', () => undefined);
     });
-    ends.push(() => sockets.forEach((socket) => socket.destroy()));
     const acceptor = await start('127.0.66.3', { as: middle });
     target = readAddress(acceptor.listensAt);
     const dialler = await start('127.0.66.1');
@@ -105,12 +90,3 @@ describe('peers/links under attack', () => {
     return { dialler, acceptor };
   }
 });
-
-const GREETING = {
-  protocols: { oldest: 1, newest: 1, level: null },
-  runId: 'a'.repeat(40),
-  instance: 'd'.repeat(32),
-  name: 'attacker',
-  version: '0',
-  nonce: 'c'.repeat(64),
-};

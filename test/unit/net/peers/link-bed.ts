@@ -32,8 +32,6 @@ export interface BedMonitor {
 export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets' | 'tls'>> & {
   tls?: MonitorTls;
   runId?: string;
-  /** 32 hex digits. */
-  instance?: string;
   /** One secret, or several with the preferred one first, or none. */
   secret?: string | readonly string[] | null;
   at?: MonitorId;
@@ -41,7 +39,7 @@ export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets' | 'tl
 };
 
 /** Listens on a free port of `host`, or on `at`. Behind a proxy, its ID is `as`. */
-export async function startMonitor(host: string, options: BedOptions = {}): Promise<BedMonitor> {
+async function startMonitor(host: string, options: BedOptions = {}): Promise<BedMonitor> {
   const server = createServer();
   const accepted: Socket[] = [];
   server.listen(options.at === undefined ? 0 : readAddress(options.at)?.port, host);
@@ -58,7 +56,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
     self: {
       monitor: id,
       runId: options.runId ?? runIdOf(host),
-      instance: options.instance ?? randomBytes(16).toString('hex'),
+      instance: randomBytes(16).toString('hex'),
       name: `name of ${host}`,
       version: '1.2.3',
     },
@@ -111,6 +109,19 @@ export function useMonitors(defaults: BedOptions = {}): typeof startMonitor {
   };
 }
 
+/** Returns a function that starts a server and gives its ID. Servers and their connections are closed after each test. */
+export function useListeners(): (host: string, onSocket: (socket: Socket) => void) => Promise<MonitorId> {
+  const ends: (() => unknown)[] = [];
+  afterEach(() => ends.splice(0).forEach((end) => end()));
+  return async (host, onSocket) => {
+    const server = createServer(onSocket).listen(0, host);
+    server.on('connection', (socket) => ends.push(() => socket.destroy()));
+    ends.push(() => server.close());
+    await once(server, 'listening');
+    return monitorId(`${host}:${portOf(server)}`);
+  };
+}
+
 /** Makes each of two monitors a peer of the other. */
 export function introduce(dialler: BedMonitor, acceptor: BedMonitor): void {
   acceptor.links.add(dialler.id);
@@ -144,6 +155,16 @@ export const portOf = (server: Server): number => {
 
 /** 40 hex digits, derived from the host. */
 export const runIdOf = (host: string): string => Buffer.from(host).toString('hex').padEnd(40, '0').slice(0, 40);
+
+/** The fields of a raw peer's greeting that do not depend on the other end. */
+export const GREETING = {
+  protocols: { oldest: 1, newest: 1, level: null },
+  runId: 'a'.repeat(40),
+  instance: 'd'.repeat(32),
+  name: 'stranger',
+  version: '0',
+  nonce: 'c'.repeat(64),
+};
 
 /** An unknown program that sends commands to a monitor. */
 export interface RawPeer {

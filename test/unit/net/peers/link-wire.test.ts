@@ -3,7 +3,7 @@ import { hostOf, monitorId, serverId, type Message } from '../../../../sentinel/
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { connectRawPeer, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
+import { connectRawPeer, GREETING, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
 const RAW_PEER = monitorId('127.0.66.1:1');
@@ -11,14 +11,14 @@ const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', se
 
 describe('peers/links, tested by a program at the other end', () => {
   const startMonitor = useMonitors();
-  const start = async (host: string, options: BedOptions = {}) => {
-    const monitor = await startMonitor(host, options);
+  const start = async (options: BedOptions = {}) => {
+    const monitor = await startMonitor(ACCEPTOR, options);
     monitor.links.add(RAW_PEER);
     return monitor;
   };
   const linked = async () => {
-    const acceptor = await start(ACCEPTOR);
-    return { acceptor, rawPeer: await shakeHands(acceptor, RAW_PEER) };
+    const acceptor = await start();
+    return { acceptor, rawPeer: await shakeHands(acceptor) };
   };
 
   it('send the messages of one turn as one frame', async () => {
@@ -32,10 +32,8 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('use a second connection only when its handshake is complete', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const first = await shakeHands(acceptor, RAW_PEER);
-    const second = await connectRawPeer(acceptor.id);
-    second.send('QUORATE', 'LINK', greeting(acceptor, RAW_PEER, 'e'.repeat(32)));
+    const { acceptor, rawPeer: first } = await linked();
+    const second = await greet(acceptor, { instance: 'e'.repeat(32) });
     expect((await second.next())?.[1]).to.equal('CHALLENGE');
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
     second.send('QUORATE', 'PROOF', '');
@@ -48,9 +46,8 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('do not report a link as lost if the same process replaces it, and read both until the old one is closed', async () => {
-    const acceptor = await start(ACCEPTOR);
-    const first = await shakeHands(acceptor, RAW_PEER);
-    const second = await shakeHands(acceptor, RAW_PEER);
+    const { acceptor, rawPeer: first } = await linked();
+    const second = await shakeHands(acceptor);
     for (const rawPeer of [second, first]) rawPeer.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
     await waitFor('both were heard', () => acceptor.received.length === 2);
     first.socket.end();
@@ -61,10 +58,10 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('report two processes with the identity of one monitor, but not a restart', async () => {
-    const acceptor = await start(ACCEPTOR);
-    for (const instance of ['a', 'b', 'c']) await shakeHands(acceptor, RAW_PEER, instance.repeat(32));
+    const acceptor = await start();
+    for (const instance of ['a', 'b', 'c']) await shakeHands(acceptor, instance.repeat(32));
     expect(acceptor.events.filter((event) => event.startsWith('double'))).to.deep.equal([]);
-    await shakeHands(acceptor, RAW_PEER, 'b'.repeat(32));
+    await shakeHands(acceptor, 'b'.repeat(32));
     const name = `stranger, run id ${'a'.repeat(40)}`;
     expect(acceptor.events.filter((event) => event.startsWith('double'))).to.deep.equal([
       `double 127.0.66.1:1: ${name}; ${name}`,
@@ -102,13 +99,8 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('ignore a message that they do not understand, and keep the link', async () => {
     const { acceptor, rawPeer } = await linked();
-    rawPeer.send(
-      'FRAME',
-      JSON.stringify([
-        { g: 'g', m: { kind: 'dance' } },
-        { g: 'g', m: PROBE_REQUEST },
-      ]),
-    );
+    const frame = [{ kind: 'dance' }, PROBE_REQUEST].map((m) => ({ g: 'g', m }));
+    rawPeer.send('FRAME', JSON.stringify(frame));
     await waitFor('the good one came', () => acceptor.received.length === 1);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
     expect(acceptor.logged[0]?.text).to.equal('invalid message from a peer');
@@ -129,9 +121,8 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('end a handshake that takes longer than a minute', async () => {
     const timers = createManualTimers();
-    const acceptor = await start(ACCEPTOR, { timers });
-    const rawPeer = await connectRawPeer(acceptor.id);
-    rawPeer.send('QUORATE', 'LINK', greeting(acceptor, RAW_PEER));
+    const acceptor = await start({ timers });
+    const rawPeer = await greet(acceptor);
     expect((await rawPeer.next())?.[1]).to.equal('CHALLENGE');
     timers.advance(61_000);
     expect(await rawPeer.next()).to.equal(null);
@@ -139,11 +130,8 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('refuse a version that is too far away, and tell both ends what to do', async () => {
-    const acceptor = await start(ACCEPTOR);
-    acceptor.links.add(RAW_PEER);
-    const rawPeer = await connectRawPeer(acceptor.id);
-    const protocols = { oldest: 2, newest: 3, level: 2 };
-    rawPeer.send('QUORATE', 'LINK', JSON.stringify({ ...JSON.parse(greeting(acceptor, RAW_PEER)), protocols }));
+    const acceptor = await start();
+    const rawPeer = await greet(acceptor, { protocols: { oldest: 2, newest: 3, level: 2 } });
     const answer = await rawPeer.next();
     expect(answer?.slice(0, 2)).to.deep.equal(['QUORATE', 'REFUSED']);
     const build = { version: '1.2.3', protocols: { oldest: 1, newest: 1, level: null } };
@@ -158,22 +146,16 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 });
 
-const greeting = (acceptor: BedMonitor, monitor: string, instance = 'd'.repeat(32)): string =>
-  JSON.stringify({
-    protocols: { oldest: 1, newest: 1, level: null },
-    monitor,
-    runId: 'a'.repeat(40),
-    instance,
-    name: 'stranger',
-    version: '0',
-    nonce: 'b'.repeat(64),
-    peer: acceptor.id,
-    proofs: [],
-  });
-
-async function shakeHands(acceptor: BedMonitor, monitor: string, instance?: string) {
+/** Connects as `RAW_PEER`, and sends a greeting with these changes. */
+async function greet(acceptor: BedMonitor, changes: Partial<Record<keyof typeof GREETING, unknown>> = {}) {
   const rawPeer = await connectRawPeer(acceptor.id);
-  rawPeer.send('QUORATE', 'LINK', greeting(acceptor, monitor, instance));
+  const greeting = { ...GREETING, monitor: RAW_PEER, peer: acceptor.id, proofs: [], ...changes };
+  rawPeer.send('QUORATE', 'LINK', JSON.stringify(greeting));
+  return rawPeer;
+}
+
+async function shakeHands(acceptor: BedMonitor, instance = GREETING.instance) {
+  const rawPeer = await greet(acceptor, { instance });
   await rawPeer.next();
   rawPeer.send('QUORATE', 'PROOF', '');
   await rawPeer.next();

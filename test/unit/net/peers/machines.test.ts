@@ -4,7 +4,7 @@ import { Machines } from '../../../../src/net/peers/machines.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const OLD = { monitor: monitorId('db1:26379'), runId: 'old', instance: 'first', address: '10.0.0.5' };
 const NEW = { ...OLD, runId: 'new', instance: 'second', address: '10.0.0.8' };

@@ -6,7 +6,14 @@ import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { aMessage, PROBE_REQUEST } from './arbitrary-message.js';
 import { heartbeatOf } from '../../../kit/worlds/lab.js';
 
+const entryOf = (message: unknown) => ({ g: 'g', m: message });
 const decode = (value: unknown) => decodeBatch(Buffer.from(JSON.stringify(value)));
+
+/** Decodes a batch that has only this entry. */
+function decodeOne(entry: unknown) {
+  const result = decode([entry]);
+  return result.isValid ? result.entries[0] : undefined;
+}
 
 const VIEW = sampleView({ position: { lineage: 'h', offset: 1, ancestors: [] } });
 const HEARTBEAT = heartbeatOf({ views: [VIEW] });
@@ -39,8 +46,8 @@ describe('peers/message-codec', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(MESSAGE_SCHEMAS)), (json, kind) => {
         decode(json);
-        decode([{ g: 'g', m: json }]);
-        const result = decode([{ g: 'g', m: Object.assign({}, json, { kind }) }]);
+        decode([entryOf(json)]);
+        const result = decode([entryOf(Object.assign({}, json, { kind }))]);
         expect(result.isValid).to.equal(true);
       }),
     );
@@ -51,8 +58,7 @@ describe('peers/message-codec', () => {
       fc.property(aMessage, fc.jsonValue(), fc.nat(), (message, value, place) => {
         const keys = Object.keys(message);
         const damaged = JSON.parse(JSON.stringify({ ...message, [keys[place % keys.length]!]: value }));
-        const result = decode([{ g: 'g', m: damaged }]);
-        const entry = result.isValid ? result.entries[0] : undefined;
+        const entry = decodeOne(entryOf(damaged));
         if (entry?.isValid === true && 'message' in entry) expect(entry.message.kind).to.equal(damaged.kind);
       }),
     );
@@ -67,11 +73,7 @@ describe('peers/message-codec', () => {
   });
 
   it('keeps the valid messages of a batch with an invalid one', () => {
-    const result = decode([
-      { g: 'g', m: PROBE_REQUEST },
-      { g: 'g', m: { kind: 'dance' } },
-      { g: 'h', m: PROBE_REQUEST },
-    ]);
+    const result = decode([entryOf(PROBE_REQUEST), entryOf({ kind: 'dance' }), { g: 'h', m: PROBE_REQUEST }]);
     expect(result.isValid && result.entries.map((entry) => entry.isValid)).to.deep.equal([true, false, true]);
   });
 
@@ -81,27 +83,18 @@ describe('peers/message-codec', () => {
     ['an empty group', { g: '', m: PROBE_REQUEST }, 'group: expected a name'],
     ['a group of 257 characters', { g: 'x'.repeat(257), m: PROBE_REQUEST }, 'group: expected a name'],
     ['no message', { g: 'g' }, 'unknown kind of message'],
-    ['a kind from the prototype', { g: 'g', m: { kind: 'toString' } }, 'unknown kind of message'],
-    [
-      'a server of 257 characters',
-      { g: 'g', m: { kind: 'probeRequest', server: 'x'.repeat(257) } },
-      'probeRequest: server:',
-    ],
-    ['a fractional epoch', { g: 'g', m: { ...HEARTBEAT, promised: 1.5 } }, 'heartbeat: promised:'],
-    ['a negative epoch', { g: 'g', m: { ...HEARTBEAT, leads: -1 } }, 'heartbeat: leads:'],
-    ['an epoch above 2^53', { g: 'g', m: { ...HEARTBEAT, promised: 2 ** 53 } }, 'heartbeat: promised:'],
-    [
-      'a server that is not an address',
-      { g: 'g', m: { kind: 'probeRequest', server: 'x y:7000' } },
-      'probeRequest: server:',
-    ],
-    ['a one-year lease', { g: 'g', m: { ...HEARTBEAT, lease: { lengthMs: 3e10 } } }, 'heartbeat: lease.'],
-    ['a missing field', { g: 'g', m: { ...HEARTBEAT, muted: undefined } }, 'heartbeat: muted:'],
+    ['a kind from the prototype', entryOf({ kind: 'toString' }), 'unknown kind of message'],
+    ['a server of 257 characters', entryOf({ ...PROBE_REQUEST, server: 'x'.repeat(257) }), 'probeRequest: server:'],
+    ['a fractional epoch', entryOf({ ...HEARTBEAT, promised: 1.5 }), 'heartbeat: promised:'],
+    ['a negative epoch', entryOf({ ...HEARTBEAT, leads: -1 }), 'heartbeat: leads:'],
+    ['an epoch above 2^53', entryOf({ ...HEARTBEAT, promised: 2 ** 53 }), 'heartbeat: promised:'],
+    ['a server that is not an address', entryOf({ ...PROBE_REQUEST, server: 'x y:7000' }), 'probeRequest: server:'],
+    ['a one-year lease', entryOf({ ...HEARTBEAT, lease: { lengthMs: 3e10 } }), 'heartbeat: lease.'],
+    ['a missing field', entryOf({ ...HEARTBEAT, muted: undefined }), 'heartbeat: muted:'],
   ];
   for (const [what, entry, reason] of WRONG) {
     it(`names the problem of ${what}`, () => {
-      const result = decode([entry]);
-      const first = result.isValid ? result.entries[0] : undefined;
+      const first = decodeOne(entry);
       expect(first?.isValid).to.equal(false);
       expect(first?.isValid === false && first.reason).to.contain(reason);
     });
@@ -118,8 +111,7 @@ describe('peers/message-codec', () => {
     it(`omits a view with ${what}, and keeps the other views and the lease`, () => {
       const lease = { lengthMs: 5000 };
       const views = [VIEW, { ...VIEW, ...change }, VIEW];
-      const result = decode([{ g: 'g', m: { ...HEARTBEAT, lease, views } }]);
-      const entry = result.isValid ? result.entries[0] : undefined;
+      const entry = decodeOne(entryOf({ ...HEARTBEAT, lease, views }));
       expect(entry).to.deep.include({ isValid: true, message: { ...HEARTBEAT, lease, views: [VIEW, VIEW] } });
       expect(entry?.isValid === true && entry.omitted).to.contain(reason);
     });
@@ -132,8 +124,7 @@ describe('peers/message-codec', () => {
       views: Array(65).fill(VIEW),
       virtualAddressNotes: [{ ...note, reason: 'x'.repeat(5000) }, 'text', note],
     };
-    const result = decode([{ g: 'g', m: damaged }]);
-    const entry = result.isValid ? result.entries[0] : undefined;
+    const entry = decodeOne(entryOf(damaged));
     const message = { ...HEARTBEAT, views: Array(64).fill(VIEW), virtualAddressNotes: [note] };
     expect(entry).to.deep.include({ isValid: true, message });
   });

@@ -1,19 +1,15 @@
-import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import { expect } from 'chai';
-import { monitorId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
 import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { introduce, linkUp, portOf, useMonitors } from './link-bed.js';
+import { introduce, linkUp, useListeners, useMonitors } from './link-bed.js';
 
 const [DIALLER, ACCEPTOR, MIDDLE] = ['127.72.2.21', '127.72.2.23', '127.72.2.22'];
 
 describe('peers/links inside TLS', () => {
-  const ends: (() => unknown)[] = [];
   let certificates: Certificates;
 
   before(async () => {
@@ -21,15 +17,12 @@ describe('peers/links inside TLS', () => {
   });
   after(() => certificates.remove());
 
-  afterEach(async () => {
-    for (const end of ends.splice(0).toReversed()) await end();
-  });
-
   const tls = (acceptsPlain = false) => {
     const { cert, key } = certificates;
     return { tls: new MonitorTls({ cert, key, acceptsPlain }) };
   };
   const start = useMonitors({ secret: 'open sesame' });
+  const listen = useListeners();
 
   it('carry messages that nobody in between can read', async () => {
     const acceptor = await start(ACCEPTOR, tls());
@@ -43,21 +36,15 @@ describe('peers/links inside TLS', () => {
   });
 
   it('are refused if an attacker in the middle has a TLS connection to each end', async () => {
-    const sockets: Socket[] = [];
     const secureContext = createSecureContext({ cert: certificates.cert, key: certificates.key });
     let target = { host: ACCEPTOR, port: 1 };
-    const middle = createServer((raw) => {
+    const as = await listen(MIDDLE, (raw) => {
       const near = new TLSSocket(raw, { isServer: true, secureContext });
       const far = connectTls({ ...target, rejectUnauthorized: false });
       near.pipe(far).pipe(near);
-      for (const socket of [near, far, raw]) sockets.push(socket.on('error', () => undefined));
-    }).listen(0, MIDDLE);
-    await once(middle, 'listening');
-    ends.push(
-      () => middle.close(),
-      () => sockets.forEach((socket) => socket.destroy()),
-    );
-    const as = monitorId(`${MIDDLE}:${portOf(middle)}`);
+      raw.on('close', () => far.destroy());
+      for (const socket of [near, far, raw]) socket.on('error', () => undefined);
+    });
     const acceptor = await start(ACCEPTOR, { ...tls(), as });
     target = readAddress(acceptor.listensAt) ?? target;
     const dialler = await start(DIALLER, tls());
@@ -88,13 +75,10 @@ describe('peers/links inside TLS', () => {
   }
 
   it('are refused with a log line if the other end does not support TLS', async () => {
-    const plain = createServer((socket) => socket.end('-ERR\r\n')).listen(0, ACCEPTOR);
-    await once(plain, 'listening');
-    ends.push(() => plain.close());
+    const plain = await listen(ACCEPTOR, (socket) => socket.end('-ERR\r\n'));
     const dialler = await start(DIALLER, tls());
-    dialler.links.add(monitorId(`${ACCEPTOR}:${portOf(plain)}`));
+    dialler.links.add(plain);
     await waitFor('the word', () => dialler.logged.length > 0);
     expect(dialler.logged[0]?.text).to.equal('link refused: TLS negotiation failed');
-    connect(portOf(plain), ACCEPTOR).destroy();
   });
 });

@@ -69,37 +69,21 @@ describe('RequestDecoder', () => {
 
   describe('limits', () => {
     const long = 'x'.repeat(65_537);
-    const cases: readonly [title: string, bytes: string, limits: DecoderLimits, wanted: string][] = [
-      ['an inline line has at most 64 KiB', long, AUTHENTICATED_LIMITS, 'too big inline request'],
-      ['a count has at most 64 KiB', `*${long}`, AUTHENTICATED_LIMITS, 'too big mbulk count string'],
-      ['a bulk length has at most 64 KiB', `*1\r\n$${long}`, AUTHENTICATED_LIMITS, 'too big bulk count string'],
-      [
-        'an unauthenticated client may send at most 32 arguments',
-        '*33\r\n',
-        UNAUTHENTICATED_LIMITS,
-        'unauthenticated multibulk length',
-      ],
-      [
-        'an unauthenticated client may send only short arguments',
-        '*1\r\n$4097\r\n',
-        UNAUTHENTICATED_LIMITS,
-        'unauthenticated bulk length',
-      ],
-      [
-        'an authenticated client may send at most 1024 arguments',
-        '*1025\r\n',
-        AUTHENTICATED_LIMITS,
-        'invalid multibulk length',
-      ],
-      [
-        'an authenticated client may send at most 1 MiB per argument',
-        '*1\r\n$1048577\r\n',
-        AUTHENTICATED_LIMITS,
-        'invalid bulk length',
-      ],
-    ];
-    for (const [title, bytes, limits, wanted] of cases) {
-      it(title, () => expectDecoded(bytes, [`! ERR Protocol error: ${wanted}`], limits));
+    for (const [title, bytes, wanted] of [
+      ['an inline line has at most 64 KiB', long, 'too big inline request'],
+      ['a count has at most 64 KiB', `*${long}`, 'too big mbulk count string'],
+      ['a bulk length has at most 64 KiB', `*1\r\n$${long}`, 'too big bulk count string'],
+      ['an authenticated client may send at most 1024 arguments', '*1025\r\n', 'invalid multibulk length'],
+      ['an authenticated client may send at most 1 MiB per argument', '*1\r\n$1048577\r\n', 'invalid bulk length'],
+    ] as const) {
+      it(title, () => expectDecoded(bytes, [`! ERR Protocol error: ${wanted}`], AUTHENTICATED_LIMITS));
+    }
+
+    for (const [title, bytes, wanted] of [
+      ['an unauthenticated client may send at most 32 arguments', '*33\r\n', 'unauthenticated multibulk length'],
+      ['an unauthenticated client may send only short arguments', '*1\r\n$4097\r\n', 'unauthenticated bulk length'],
+    ] as const) {
+      it(title, () => expectDecoded(bytes, [`! ERR Protocol error: ${wanted}`], UNAUTHENTICATED_LIMITS));
     }
 
     it('apply to the whole request', () => {

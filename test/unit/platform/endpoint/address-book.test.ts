@@ -6,7 +6,7 @@ import { AddressBook } from '../../../../src/platform/endpoint/address-book.js';
 import { listenerOf } from '../../../../src/platform/endpoint/resolver.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
-import { useTempDirectory } from '../temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('the address book', () => {
   const timers = createManualTimers();

@@ -1,3 +1,4 @@
+import { setImmediate as settle } from 'node:timers/promises';
 import { expect } from 'chai';
 import { CoalescingWriter } from '../../../../src/platform/files/coalescing-writer.js';
 
@@ -9,7 +10,6 @@ function slowDisk() {
     written.push(value);
     return new Promise<void>((resolve, reject) => endings.push({ resolve, reject }));
   });
-  const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
   const end = async (error?: Error) => {
     const ending = endings.shift();
     if (error === undefined) ending?.resolve();
@@ -58,14 +58,14 @@ describe('CoalescingWriter', () => {
     const writer = new CoalescingWriter(async () => {
       running += 1;
       peak = Math.max(peak, running);
-      await new Promise<void>((resolve) => setImmediate(resolve));
+      await settle();
       running -= 1;
     });
     const all: Promise<void>[] = [];
     for (let round = 0; round < 50; round += 1) {
       all.push(writer.write(round), writer.write(round));
       if (round % 3 === 0) await all.at(-2);
-      if (round % 7 === 0) await new Promise<void>((resolve) => setImmediate(resolve));
+      if (round % 7 === 0) await settle();
     }
     await Promise.all(all);
     expect(peak).to.equal(1);

@@ -1,10 +1,11 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { openLineCoprocess, type LineCoprocess } from '../../../../src/platform/processes/coprocess.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
-import { useTempDirectory } from '../temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const TIMEOUT_MS = 1000;
 
@@ -15,27 +16,24 @@ describe('a socket-activated coprocess', () => {
   let connections: Socket[];
   let program: LineCoprocess;
 
-  beforeEach(() => {
+  /** Emulates socket activation with an echo server. */
+  beforeEach(async () => {
     connections = [];
+    server = createServer((socket) => {
+      // A client that has timed out is gone before its echo.
+      connections.push(socket.on('data', (bytes) => socket.write(bytes)).on('error', () => socket.destroy()));
+    });
+    await once(server.listen(path()), 'listening');
   });
   afterEach(async () => {
     await program.close();
     await new Promise((resolve) => server.close(resolve));
   });
 
-  /** Emulates socket activation with an echo server. */
-  const listen = () =>
-    new Promise<void>((resolve) => {
-      server = createServer((socket) => {
-        // A client that has timed out is gone before its echo.
-        connections.push(socket.on('data', (bytes) => socket.write(bytes)).on('error', () => socket.destroy()));
-      });
-      server.listen(path(), resolve);
-    });
-  const open = () => {
+  const open = (socket = path()) => {
     const timers = createManualTimers();
     const ends: string[] = [];
-    const launcher = { name: 'quorate-x', command: ['/nothing'], socket: path() } as const;
+    const launcher = { name: 'quorate-x', command: ['/nothing'], socket } as const;
     program = openLineCoprocess({
       launcher,
       timers,
@@ -46,7 +44,6 @@ describe('a socket-activated coprocess', () => {
   };
 
   it('responds, and reconnects after a delay if the program exits', async () => {
-    await listen();
     const { timers } = open();
     expect(await program.ask('one', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'one' });
     connections[0]?.destroy();
@@ -59,7 +56,6 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('tells a timeout from an exit of the program', async () => {
-    await listen();
     const { timers, ends } = open();
     await program.ask('one', TIMEOUT_MS);
     connections[0]?.removeAllListeners('data');
@@ -73,7 +69,6 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('is not replaced if its reply has arrived, but has not been read', async () => {
-    await listen();
     const { timers } = open();
     await program.ask('one', TIMEOUT_MS);
     // As after a stall of this process, the timeout comes before the sockets are read.
@@ -82,7 +77,6 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('is not replaced while it works through earlier requests', async () => {
-    await listen();
     const { timers } = open();
     await program.ask('one', TIMEOUT_MS);
     connections[0]?.removeAllListeners('data');
@@ -97,7 +91,6 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('is not replaced while it starts, and its late reply is not taken for the next one', async () => {
-    await listen();
     const { timers, ends } = open();
     const early = program.ask('one', TIMEOUT_MS);
     timers.advance(TIMEOUT_MS);
@@ -107,7 +100,6 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('is replaced if it never finishes starting', async () => {
-    await listen();
     const { timers, ends } = open();
     void program.ask('one', 10_000);
     timers.advance(10_000);
@@ -115,10 +107,9 @@ describe('a socket-activated coprocess', () => {
   });
 
   it('reports why it is unreachable', async () => {
-    server = createServer();
-    open();
+    open(at('absent'));
     const answer = await program.ask('one', TIMEOUT_MS);
-    expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${path()}`);
-    expect(existsSync(path())).to.equal(false);
+    expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${at('absent')}`);
+    expect(existsSync(at('absent'))).to.equal(false);
   });
 });

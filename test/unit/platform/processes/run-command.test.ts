@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createRunCommand } from '../../../../src/platform/processes/run-command.js';
 import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { useTempDirectory } from '../temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const run = createRunCommand({ timers });
 
@@ -13,10 +13,8 @@ describe('a command', () => {
 
   /** A script that starts a daemon, records its PID and hangs. */
   const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${at('pid')}); sleep 60`];
-  const isAlive = () => {
-    const stat = readProcStat(Number(readFileSync(at('pid'), 'utf8')));
-    return stat !== null;
-  };
+  const pid = () => Number(readFileSync(at('pid'), 'utf8'));
+  const isAlive = () => readProcStat(pid()) !== null;
 
   it('runs without a shell and reports the start of standard error on failure', async () => {
     expect(await run([process.execPath, '-e', 'process.exit(0)', '$(false)'], 5000)).to.equal(null);
@@ -31,7 +29,7 @@ describe('a command', () => {
   it('succeeds even if a descendant holds its output open', async () => {
     expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${at('pid')}`], 5000)).to.equal(null);
     expect(isAlive()).to.equal(true);
-    process.kill(Number(readFileSync(at('pid'), 'utf8')));
+    process.kill(pid());
   });
 
   it('is killed with its descendants on timeout', async () => {
@@ -42,19 +40,11 @@ describe('a command', () => {
   it('is killed with its descendants on cancellation, and does not start if already cancelled', async () => {
     const control = new AbortController();
     const running = run(waiting(), 5000, control.signal);
-    await waitFor('the program to run', () => readIfThere(at('pid')) !== '');
+    await waitFor('the program to run', () => pid() > 0);
     control.abort();
     expect(await running).to.include('cancelled');
     expect(isAlive()).to.equal(false);
     expect(await run(['/bin/sh', '-c', `echo >${at('begun')}`], 5000, control.signal)).to.include('cancelled');
-    expect(readIfThere(at('begun'))).to.equal('');
+    expect(existsSync(at('begun'))).to.equal(false);
   });
 });
-
-function readIfThere(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
-}

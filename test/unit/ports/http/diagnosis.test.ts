@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { digestOf, signRequest } from '../../../../src/api/signature.js';
 import { sampleCheck } from '../../../kit/monitor/sample-diagnosis.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { nonceOf, useHttpBed } from './use-http-bed.js';
 
 const SECRET = 'correct horse battery';
 const PATH = '/api/v1/diagnosis';
@@ -18,7 +18,7 @@ describe('the diagnosis of a monitor', () => {
 
   it('serves the configuration and log only to authorized clients, and audits them', async () => {
     expect((await ask(bed, PATH)).status).to.equal(403);
-    const { nonce } = (await ask(bed, '/api/v1/nonce')).json as { nonce: string };
+    const nonce = await nonceOf(bed);
     const request = { method: 'GET', path: PATH, monitor: bed.address, nonce, user: 'alice', digest: digestOf('') };
     const reply = await ask(bed, PATH, { headers: { Authorization: signRequest(request, [SECRET]) } });
     expect(reply.json).to.have.keys('monitor', 'version', 'started_at', 'configuration', 'log');

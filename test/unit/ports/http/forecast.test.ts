@@ -3,7 +3,7 @@ import { forecast, previewOf } from '../../../../sentinel/index.js';
 import { twoFailovers } from '../../events/history/entries.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { errorOf, useHttpBed } from './use-http-bed.js';
 
 const WHY = '/api/v1/groups/telemetry/why';
 const PREVIEW = '/api/v1/groups/telemetry/preview';
@@ -52,9 +52,7 @@ describe('the forecasts over HTTP', () => {
     ['?order=10.0.0.9', 400, 'E_UNKNOWN_SERVER'],
   ] as const) {
     it(`refuse the preview "${query}" with ${code}, as they would refuse the change`, async () => {
-      const answer = await ask(bed, PREVIEW + query);
-      expect(answer.status).to.equal(status);
-      expect(answer.json).to.have.nested.property('error.code', code);
+      expect(errorOf(await ask(bed, PREVIEW + query))).to.include({ status, code });
     });
   }
 });

@@ -6,7 +6,8 @@ import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { accessKeyOf } from '../../../kit/monitor/access-key.js';
 import { ask, type Reply } from '../../../kit/monitor/http-bed.js';
 import { NOW_UNIX_MS } from '../../../kit/monitor/sample-snapshot.js';
-import { useHttpBed } from './use-http-bed.js';
+import { audited } from '../../../kit/monitor/reception.js';
+import { nonceOf, useHttpBed } from './use-http-bed.js';
 
 const GROUP = '/api/v1/groups/telemetry';
 const [READER, OPERATOR, ADMIN] = [generateKey('reader'), generateKey('on_call'), generateKey('boss')];
@@ -26,7 +27,7 @@ describe('a monitor with access keys that denies anonymous reads', () => {
   });
 
   async function sign(key: PrivateKey, method: string, path: string, body = ''): Promise<string> {
-    const { nonce } = (await ask(bed, '/api/v1/nonce')).json as { nonce: string };
+    const nonce = await nonceOf(bed);
     return signWithKey({ method, path, monitor: bed.address, nonce, user: 'alice', digest: digestOf(body) }, key);
   }
   const post = (Authorization: string, path: string, body: object = {}, method = 'POST') =>
@@ -92,7 +93,7 @@ describe('a monitor with access keys that denies anonymous reads', () => {
 
   it('audits the name of a key only if its holder has signed', async () => {
     for (const key of [OPERATOR, READER, generateKey('boss')]) await send(key, `${GROUP}/resume`);
-    expect(bed.reception.entries.map(({ by, key, outcome }) => [by, key, outcome])).to.deep.equal([
+    expect(audited(bed.reception, 'by', 'key', 'outcome')).to.deep.equal([
       ['key', 'on_call', 'done'],
       [null, 'reader', 'E_UNAUTHORIZED'],
       [null, undefined, 'E_UNAUTHORIZED'],

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { monitorId, serverId } from '../../../../sentinel/index.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { errorOf, useHttpBed } from './use-http-bed.js';
 
 const ADD = '/api/v1/groups/telemetry/members/add';
 const REMOVE = '/api/v1/groups/telemetry/members/remove';
@@ -12,27 +12,14 @@ const S8 = serverId('10.0.0.8:6379');
 describe('members over HTTP', () => {
   const bed = useHttpBed();
 
+  const added = { kind: 'add', monitor: M8, server: S8, before: null };
+  const removed = { kind: 'remove', monitor: '10.0.0.7:26379', server: '10.0.0.7:6379' };
   const asked: readonly [string, string, object, object][] = [
-    ['a new host', ADD, { host: '10.0.0.8' }, { kind: 'add', monitor: M8, server: S8, before: null }],
-    [
-      'a new host with its own port',
-      ADD,
-      { host: '10.0.0.8:7000' },
-      { kind: 'add', monitor: M8, server: '10.0.0.8:7000', before: null },
-    ],
-    [
-      'a new host before another',
-      ADD,
-      { host: '10.0.0.8', before: '10.0.0.6' },
-      { kind: 'add', monitor: M8, server: S8, before: '10.0.0.6:6379' },
-    ],
-    ['a new arbiter', ADD, { arbiter: '10.0.0.8' }, { kind: 'add', monitor: M8, server: null, before: null }],
-    [
-      'the removal of a host',
-      REMOVE,
-      { host: '10.0.0.7' },
-      { kind: 'remove', monitor: '10.0.0.7:26379', server: '10.0.0.7:6379' },
-    ],
+    ['a new host', ADD, { host: '10.0.0.8' }, added],
+    ['a new host with its own port', ADD, { host: '10.0.0.8:7000' }, { ...added, server: '10.0.0.8:7000' }],
+    ['a new host before another', ADD, { host: '10.0.0.8', before: '10.0.0.6' }, { ...added, before: '10.0.0.6:6379' }],
+    ['a new arbiter', ADD, { arbiter: '10.0.0.8' }, { ...added, server: null }],
+    ['the removal of a host', REMOVE, { host: '10.0.0.7' }, removed],
     ['the removal of an unknown host', REMOVE, { host: '10.0.0.8' }, { kind: 'remove', monitor: M8, server: null }],
   ];
   for (const [what, path, body, change] of asked) {
@@ -60,8 +47,7 @@ describe('members over HTTP', () => {
   ];
   for (const [what, path, body, code] of mistakes) {
     it(`request nothing if the body names ${what}`, async () => {
-      const { status, json } = await ask(bed, path, { method: 'POST', body });
-      expect([status, (json as { error: { code: string } }).error.code]).to.deep.equal([400, code]);
+      expect(errorOf(await ask(bed, path, { method: 'POST', body }))).to.include({ status: 400, code });
       expect(bed.supervisor.requests).to.deep.equal([]);
     });
   }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { monitorId, serverId, type GroupSnapshot, type ServerSnapshot, type View } from '../../../../sentinel/index.js';
 import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { errorOf, useHttpBed } from './use-http-bed.js';
 
 const SELF = monitorId('10.0.0.5:26379');
 const OWN = serverId('10.0.0.5:6379');
@@ -185,9 +185,7 @@ describe('the probes for load balancers', () => {
   ]) {
     it(`return 404 for the unknown group in ${path}`, async () => {
       bed.supervisor.snapshots = [asMaster()];
-      const { status, json } = await ask(bed, path);
-      expect(status).to.equal(404);
-      expect(json).to.have.nested.property('error.code', 'E_UNKNOWN_GROUP');
+      expect(errorOf(await ask(bed, path))).to.include({ status: 404, code: 'E_UNKNOWN_GROUP' });
     });
   }
 
@@ -199,10 +197,7 @@ describe('the probes for load balancers', () => {
   ] as const) {
     it(`return 400 for ${path}`, async () => {
       bed.supervisor.snapshots = [asMaster()];
-      const { status, json } = await ask(bed, path);
-      expect(status).to.equal(400);
-      expect(json).to.have.nested.property('error.code', 'E_USAGE');
-      expect(json).to.have.nested.property('error.message', problem);
+      expect(errorOf(await ask(bed, path))).to.include({ status: 400, code: 'E_USAGE', message: problem });
     });
   }
 

@@ -1,8 +1,10 @@
+import { createConnection } from 'node:net';
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
-import { useHttpBed } from './use-http-bed.js';
+import { refusal } from '../../../kit/refusal.js';
+import { errorOf, useHttpBed } from './use-http-bed.js';
 
 describe('the HTTP server', () => {
   const bed = useHttpBed();
@@ -48,10 +50,9 @@ describe('the HTTP server', () => {
   });
 
   it('lists the known paths in the response to an unknown path', async () => {
-    const { status, json } = await ask(bed, '/nope');
-    expect(status).to.equal(404);
-    expect(json).to.have.nested.property('error.code', 'E_USAGE');
-    expect(json).to.have.nested.property('error.hint').that.includes('PUT /api/v1/groups/:name/order');
+    const error = errorOf(await ask(bed, '/nope'));
+    expect(error).to.include({ status: 404, code: 'E_USAGE' });
+    expect(error.hint).to.include('PUT /api/v1/groups/:name/order');
   });
 
   it('names the allowed method when it rejects another', async () => {
@@ -61,9 +62,7 @@ describe('the HTTP server', () => {
   });
 
   it('returns 400 for a path that cannot be decoded', async () => {
-    const { status, json } = await ask(bed, '/api/v1/groups/%ff');
-    expect(status).to.equal(400);
-    expect(json).to.have.nested.property('error.code', 'E_USAGE');
+    expect(errorOf(await ask(bed, '/api/v1/groups/%ff'))).to.include({ status: 400, code: 'E_USAGE' });
   });
 
   it('is healthy while this monitor can vote, whatever the state of the others', async () => {
@@ -92,10 +91,8 @@ describe('the HTTP server', () => {
   for (const path of ['/api/v1/groups', '/api/v1/groups/telemetry']) {
     it(`returns 503 for ${path} during startup, not an empty list of groups`, async () => {
       bed.supervisor.snapshot = () => undefined;
-      const { status, json } = await ask(bed, path);
-      expect(status).to.equal(503);
-      expect(json).to.have.nested.property('error.code', 'E_STARTING');
-      expect(json).to.have.nested.property('error.hint', 'Try again shortly, or use another monitor.');
+      const hint = 'Try again shortly, or use another monitor.';
+      expect(errorOf(await ask(bed, path))).to.include({ status: 503, code: 'E_STARTING', hint });
     });
   }
 
@@ -106,6 +103,13 @@ describe('the HTTP server', () => {
       'text/plain; version=0.0.4; charset=utf-8',
       'up 1\n',
     ]);
+  });
+
+  it('sends a scrape of thousands of groups whole, although it exceeds the limit on buffered output', async () => {
+    const metrics = 'quorate_epoch{group="cache"} 1\n'.repeat(300_000);
+    await bed.restart({ metricsText: () => metrics, isThrottled: true });
+    const { status, text } = await ask(bed, '/metrics');
+    expect([status, text.length, text === metrics]).to.deep.equal([200, metrics.length, true]);
   });
 
   it('hides the details of an internal error from the client, and logs them', async () => {
@@ -120,20 +124,19 @@ describe('the HTTP server', () => {
   });
 
   it('rejects with E_PORT_IN_USE when the port is taken', async () => {
-    await expectRejection(
-      bed.startOther({ port: bed.server.port }),
-      'E_PORT_IN_USE',
-      `HTTP port in use: 127.0.0.1:${bed.server.port}`,
-    );
+    const error = await refusal(bed.startOther({ port: bed.server.port }));
+    expect(error.code).to.equal('E_PORT_IN_USE');
+    expect(error.message).to.include(`HTTP port in use: 127.0.0.1:${bed.server.port}`);
   });
 
   it('rejects with E_LISTEN when the address does not belong to this host', async () => {
-    await expectRejection(bed.startOther({ host: '192.0.2.1' }), 'E_LISTEN', 'cannot listen for HTTP on 192.0.2.1:0');
+    const error = await refusal(bed.startOther({ host: '192.0.2.1' }));
+    expect(error.code).to.equal('E_LISTEN');
+    expect(error.message).to.include('cannot listen for HTTP on 192.0.2.1:0');
   });
 
   it('closes despite an open connection, and can be closed twice', async () => {
     const { server } = bed;
-    const { createConnection } = await import('node:net');
     const socket = createConnection({ host: '127.0.0.1', port: server.port });
     await new Promise((resolve) => socket.once('connect', resolve));
     const ended = new Promise((resolve) => socket.once('close', resolve));
@@ -142,9 +145,3 @@ describe('the HTTP server', () => {
     await server.close();
   });
 });
-
-async function expectRejection(attempt: Promise<unknown>, code: string, message: string): Promise<void> {
-  const error = await attempt.catch((reason: unknown) => reason);
-  expect(error).to.be.instanceOf(Error).with.property('code', code);
-  expect(error).to.have.property('message').that.includes(message);
-}

@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import { digestOf, signRequest } from '../../../../src/api/signature.js';
 import type { SignedRequest } from '../../../../src/api/signed-request.js';
 import { readText } from '../../../kit/source/source-tree.js';
-import { ask, type HttpBed, type Reply } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { ask, type Reply } from '../../../kit/monitor/http-bed.js';
+import { errorOf, nonceOf, useHttpBed } from './use-http-bed.js';
 
 const ORDER = '/api/v1/groups/telemetry/order';
 const SECRET = 'correct horse battery';
@@ -13,10 +13,6 @@ const BODY = JSON.stringify({ order: ['10.0.0.6', '10.0.0.5:6379', '10.0.0.7'] }
 describe('changes on a monitor with a secret', () => {
   const bed = useHttpBed({ secret: [SECRET, 'the secret before that'] });
 
-  const nonceOf = async (from: HttpBed): Promise<string> => {
-    const { json } = await ask(from, '/api/v1/nonce');
-    return (json as { nonce: string }).nonce;
-  };
   /** Signs a valid request, with optional overrides. */
   const sign = async (change: Partial<SignedRequest> = {}, secrets: readonly string[] = [SECRET]): Promise<string> => {
     const request = { method: 'PUT', path: ORDER, monitor: bed.address, user: 'alice', digest: digestOf(BODY) };
@@ -24,10 +20,9 @@ describe('changes on a monitor with a secret', () => {
   };
   const send = (authorization: string, { path = ORDER, rawBody = BODY } = {}): Promise<Reply> =>
     ask(bed, path, { method: 'PUT', rawBody, headers: { Authorization: authorization } });
-  const expectRefused = ({ status, json }: Reply, why: RegExp): void => {
-    expect(status).to.equal(403);
-    expect(json).to.have.nested.property('error.code', 'E_UNAUTHORIZED');
-    expect(json).to.have.nested.property('error.message').that.matches(why);
+  const expectRefused = (reply: Reply, why: RegExp): void => {
+    expect(errorOf(reply)).to.include({ status: 403, code: 'E_UNAUTHORIZED' });
+    expect(errorOf(reply).message).to.match(why);
     expect(bed.supervisor.requests).to.deep.equal([]);
   };
 

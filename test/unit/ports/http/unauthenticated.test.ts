@@ -7,7 +7,8 @@ import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { entry } from '../../events/history/entries.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { ask, sendBytes } from '../../../kit/monitor/http-bed.js';
-import { useHttpBed } from './use-http-bed.js';
+import { audited } from '../../../kit/monitor/reception.js';
+import { errorOf, useHttpBed } from './use-http-bed.js';
 
 const secret = 'correct horse battery';
 const sampleEvent = entry(5, 1).event;
@@ -41,10 +42,9 @@ describe('an unauthenticated client on the HTTP port', () => {
 
   it('can only check health if it uses a foreign host name', async () => {
     const headers = { Host: 'rebound.example:8379' };
-    const { status, json } = await ask(bed, '/api/v1/groups', { headers });
-    expect(status).to.equal(400);
-    expect(json).to.have.nested.property('error.code', 'E_HOST_NAME');
-    expect(json).to.have.nested.property('error.hint').that.includes('monitor.http_names');
+    const error = errorOf(await ask(bed, '/api/v1/groups', { headers }));
+    expect(error).to.include({ status: 400, code: 'E_HOST_NAME' });
+    expect(error.hint).to.include('monitor.http_names');
     expect((await ask(bed, '/metrics', { headers })).status).to.equal(400);
     expect((await ask(bed, '/healthz', { headers })).status).to.equal(200);
   });
@@ -68,12 +68,7 @@ describe('an unauthenticated client on the HTTP port', () => {
       body: { accept_loss_bytes: 1 },
       headers: { 'Quorate-User': 'J%C3%BCrgen' },
     });
-    const shown = [...bed.reception.entries, ...open.reception.entries].map(({ by, request, args, outcome }) => [
-      by,
-      request,
-      args,
-      outcome,
-    ]);
+    const shown = [bed, open].flatMap(({ reception }) => audited(reception, 'by', 'request', 'args', 'outcome'));
     const request = 'POST /api/v1/groups/telemetry/failover';
     expect(shown).to.deep.equal([
       [null, request, '', 'E_UNAUTHORIZED'],
@@ -105,24 +100,16 @@ describe('an unauthenticated client on the HTTP port', () => {
       await ask(bed, asked, { method, body: {} });
       await ask(bed, asked, { method, body: {}, headers: foreign });
       await ask(bed, `${asked}?nope=1`, { method, body: {} });
-      const shown = bed.reception.entries.map(({ by, request, group, outcome }) => [by, request, group, outcome]);
-      const request = `${method} ${asked}`;
-      expect(shown).to.deep.equal(
-        ['E_UNAUTHORIZED', 'E_HOST_NAME', 'E_USAGE'].map((code) => [
-          null,
-          request,
-          path.includes(':name') ? 'telemetry' : null,
-          code,
-        ]),
+      const group = path.includes(':name') ? 'telemetry' : null;
+      expect(audited(bed.reception, 'by', 'request', 'group', 'outcome')).to.deep.equal(
+        ['E_UNAUTHORIZED', 'E_HOST_NAME', 'E_USAGE'].map((code) => [null, `${method} ${asked}`, group, code]),
       );
     });
 
     it(`is audited for ${method} ${path} when it is authorized`, async () => {
       const open = await bed.startOther();
       await ask(open, asked, { method, body: {} });
-      expect(open.reception.entries.map(({ by, request }) => [by, request])).to.deep.equal([
-        ['local', `${method} ${asked}`],
-      ]);
+      expect(audited(open.reception, 'by', 'request')).to.deep.equal([['local', `${method} ${asked}`]]);
     });
   }
 

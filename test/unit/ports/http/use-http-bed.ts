@@ -1,6 +1,7 @@
+import type { ErrorDocument } from '../../../../src/api/error.js';
 import { FairScheduler } from '../../../../src/net/client-limits/scheduler.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
-import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { ask, startHttpBed, type HttpBed, type Reply } from '../../../kit/monitor/http-bed.js';
 
 type Options = Parameters<typeof startHttpBed>[0] & {
   /** Charges clients for their CPU time, as a monitor does. Each request of a busy test then takes ten times as long. */
@@ -30,4 +31,13 @@ export function useHttpBed(options?: Options): UsedHttpBed {
   beforeEach(() => restart(options));
   afterEach(() => Promise.all(started.splice(0).map(({ server }) => server.close())));
   return bed;
+}
+
+/** The status of a reply, and the fields of its error document if it has one. */
+export function errorOf({ status, json }: Reply) {
+  return { status, ...(json as Partial<ErrorDocument> | null)?.error };
+}
+
+export async function nonceOf(bed: HttpBed): Promise<string> {
+  return ((await ask(bed, '/api/v1/nonce')).json as { nonce: string }).nonce;
 }

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
-import { startTestServer } from './test-server.js';
+import { useTestServer } from './test-server.js';
 
 describe('AUTH with read-only users', () => {
+  const bed = useTestServer();
+
   for (const [password, words, reply] of [
     [null, 'app any', /^\+OK/],
     [null, 'any', /^\+OK/],
@@ -10,14 +12,10 @@ describe('AUTH with read-only users', () => {
     ['secret', 'any', /^-WRONGPASS/],
   ] as const) {
     it(`answers "${words}" with ${reply.source} if the password is ${password}, and grants nothing`, async () => {
-      const bed = await startTestServer({ password, readOnlyUsers: ['app', 'default'] });
-      try {
-        const client = await bed.client();
-        expect(await client.ask('AUTH', ...words.split(' '))).to.match(reply);
-        expect(await client.ask('ACL', 'WHOAMI')).to.match(/^-NO(?:AUTH|PERM)/);
-      } finally {
-        await bed.close();
-      }
+      await bed.restart({ password, readOnlyUsers: ['app', 'default'] });
+      const client = await bed.client();
+      expect(await client.ask('AUTH', ...words.split(' '))).to.match(reply);
+      expect(await client.ask('ACL', 'WHOAMI')).to.match(/^-NO(?:AUTH|PERM)/);
     });
   }
 });

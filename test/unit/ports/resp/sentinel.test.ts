@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { serverId } from '../../../../sentinel/index.js';
+import { serverId, type MonitorSnapshot } from '../../../../sentinel/index.js';
 import type { Answer, RefusalCode } from '../../../../src/texts/refusals.js';
 import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from './loopback-cluster.js';
 import { useTestServer } from './test-server.js';
@@ -25,6 +25,11 @@ function lostMaster() {
     serverSnapshot('127.0.0.6:6379', { isLinked: false }, { follows: MASTER }),
     serverSnapshot('127.0.0.7:6379', { isSdown: true, sdownForMs: 50 }, { evidence: 'silent', follows: null }),
   ];
+}
+
+/** This monitor, and two others with these changes. */
+function monitorsWith(second: Partial<MonitorSnapshot>, third: Partial<MonitorSnapshot>) {
+  return [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379', second), monitorSnapshot('127.0.0.7:26379', third)];
 }
 
 describe('resp/sentinel-commands', () => {
@@ -90,13 +95,8 @@ describe('resp/sentinel-commands', () => {
   }
 
   it('a failed master has the optional fields in the right positions', async () => {
-    bed.supervisor.snapshots = [
-      groupSnapshot({
-        servers: lostMaster(),
-        phase: 'promoting',
-        target: serverId('127.0.0.6:6379'),
-      }),
-    ];
+    const target = serverId('127.0.0.6:6379');
+    bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster(), phase: 'promoting', target })];
     const fields = fieldsOf(await client.ask('SENTINEL', 'MASTER', 'telemetry'));
     expect(Object.keys(fields).slice(4, 13)).to.deep.equal([
       'flags',
@@ -139,15 +139,8 @@ describe('resp/sentinel-commands', () => {
   });
 
   it('other monitors are named by their run ID, and one without a link counts as down', async () => {
-    bed.supervisor.snapshots = [
-      groupSnapshot({
-        monitors: [
-          monitorSnapshot(SELF),
-          monitorSnapshot('127.0.0.6:26379'),
-          monitorSnapshot('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000, votedFor: null, promised: null }),
-        ],
-      }),
-    ];
+    const monitors = monitorsWith({}, { isLive: false, heardAgoMs: 7000, votedFor: null, promised: null });
+    bed.supervisor.snapshots = [groupSnapshot({ monitors })];
     const reply = await client.ask('SENTINEL', 'SENTINELS', 'telemetry');
     const [, live = '', dead = ''] = reply.split(/\*(?:28|30)\r\n/);
     expect(fieldsOf(`*\r\n${live}`)).to.include({
@@ -201,32 +194,23 @@ describe('resp/sentinel-commands', () => {
   });
 
   const dead = { isLive: false, heardAgoMs: 9000 };
-  const QUORUM: readonly [
-    title: string,
-    quorum: number,
-    monitors: ReturnType<typeof monitorSnapshot>[],
-    reply: string,
-  ][] = [
+  const QUORUM: readonly [title: string, quorum: number, monitors: MonitorSnapshot[], reply: string][] = [
     [
       'too few for the quorum',
       3,
-      [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379'), monitorSnapshot('127.0.0.7:26379', dead)],
+      monitorsWith({}, dead),
       '-NOQUORUM 2 usable Sentinels. Not enough available Sentinels to reach the specified quorum for this master\r\n',
     ],
     [
       'too few for the majority',
       1,
-      [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379', dead), monitorSnapshot('127.0.0.7:26379', dead)],
+      monitorsWith(dead, dead),
       '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the majority and authorize a failover\r\n',
     ],
     [
       'too few for both, one because it cannot vote',
       2,
-      [
-        monitorSnapshot(SELF),
-        monitorSnapshot('127.0.0.6:26379', { muted: { kind: 'diskFailed', reason: 'disk' } }),
-        monitorSnapshot('127.0.0.7:26379', dead),
-      ],
+      monitorsWith({ muted: { kind: 'diskFailed', reason: 'disk' } }, dead),
       '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the specified quorum for this master. Not enough available Sentinels to reach the majority and authorize a failover\r\n',
     ],
   ];
@@ -237,20 +221,15 @@ describe('resp/sentinel-commands', () => {
     });
   }
 
-  const refused = (code: RefusalCode): Answer => ({
-    isDone: false,
-    code,
-    text: 'because',
-  });
-  const FAILOVERS: readonly [answer: Answer, reply: string][] = [
-    [refused('E_BUSY'), '-INPROG Failover already in progress\r\n'],
-    [refused('E_NO_REPLICA'), '-NOGOODSLAVE No suitable replica to promote: because\r\n'],
-    [refused('E_NOT_ELIGIBLE'), '-NOGOODSLAVE No suitable replica to promote: because\r\n'],
-    [refused('E_NO_QUORUM'), '-ERR because\r\n'],
+  const FAILOVERS: readonly [code: RefusalCode, reply: string][] = [
+    ['E_BUSY', '-INPROG Failover already in progress\r\n'],
+    ['E_NO_REPLICA', '-NOGOODSLAVE No suitable replica to promote: because\r\n'],
+    ['E_NOT_ELIGIBLE', '-NOGOODSLAVE No suitable replica to promote: because\r\n'],
+    ['E_NO_QUORUM', '-ERR because\r\n'],
   ];
-  for (const [answer, reply] of FAILOVERS) {
+  for (const [code, reply] of FAILOVERS) {
     it(`FAILOVER replies ${reply.trim()}`, async () => {
-      bed.supervisor.answer = answer;
+      bed.supervisor.answer = { isDone: false, code, text: 'because' };
       expect(await client.ask('SENTINEL', 'FAILOVER', 'telemetry')).to.equal(reply);
       expect(bed.supervisor.requests).to.deep.equal([
         { group: 'telemetry', change: { kind: 'failover', acceptLossBytes: 0 } },

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createServer, type Socket } from 'node:net';
 import { serverId } from '../../../../sentinel/index.js';
-import { AppError } from '../../../../src/platform/errors.js';
+import { refusal } from '../../../kit/refusal.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { startTestServer, useTestServer } from './test-server.js';
 
@@ -201,14 +201,14 @@ describe('resp/server', () => {
 
   it('a port that is in use is reported with its address', async () => {
     const { port } = bed.server;
-    expect(await listenError('127.0.0.1', port)).to.include({
+    expect(await refusal(startTestServer({ port }))).to.include({
       code: 'E_PORT_IN_USE',
       message: `port in use: 127.0.0.1:${port}`,
     });
   });
 
   it('an address that is not local is reported', async () => {
-    expect(await listenError('203.0.113.1', 26379)).to.include({ code: 'E_LISTEN' });
+    expect(await refusal(startTestServer({ host: '203.0.113.1', port: 26379 }))).to.include({ code: 'E_LISTEN' });
   });
 
   it('close disconnects every client and frees the port', async () => {
@@ -223,9 +223,3 @@ describe('resp/server', () => {
     await new Promise((resolve) => next.close(resolve));
   });
 });
-
-async function listenError(host: string, port: number): Promise<unknown> {
-  const failure = await startTestServer({ host, port }).catch((cause: unknown) => cause);
-  expect(failure).to.be.instanceOf(AppError);
-  return failure;
-}

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
+import { audited } from '../../../kit/monitor/reception.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { useTestServer } from './test-server.js';
 
@@ -104,14 +105,7 @@ describe('an unauthenticated client on the RESP port', () => {
     await bed.restart({ password: 'secret' });
     await replies(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
     await replies(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
-    const shown = bed.reception.entries.map(({ by, request, group, args, outcome }) => [
-      by,
-      request,
-      group,
-      args,
-      outcome,
-    ]);
-    expect(shown).to.deep.equal([
+    expect(audited(bed.reception, 'by', 'request', 'group', 'args', 'outcome')).to.deep.equal([
       [null, 'SENTINEL FAILOVER', 'telemetry', 'telemetry', 'NOAUTH'],
       [null, 'AUTH', null, '', 'WRONGPASS'],
       ['password', 'SENTINEL FAILOVER', 'telemetry', 'telemetry', 'done'],

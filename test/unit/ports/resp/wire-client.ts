@@ -1,5 +1,6 @@
 // A RESP client for tests that returns the received bytes unparsed.
 
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 
@@ -20,15 +21,10 @@ export interface WireClient {
 /** Counted from the last bytes received, because the server throttles large transfers. */
 const STALL_TIMEOUT_MS = 5000;
 
-export function wireClient(port: number, localAddress = '127.0.0.1'): Promise<WireClient> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({ port, host: '127.0.0.1', localAddress, noDelay: true });
-    socket.once('error', reject);
-    socket.once('connect', () => {
-      socket.off('error', reject);
-      resolve(wrap(socket));
-    });
-  });
+export async function wireClient(port: number, localAddress = '127.0.0.1'): Promise<WireClient> {
+  const socket = connect({ port, host: '127.0.0.1', localAddress, noDelay: true });
+  await once(socket, 'connect');
+  return wrap(socket);
 }
 
 function wrap(socket: Socket): WireClient {

@@ -3,6 +3,7 @@ import { campaign } from '../../../../sentinel/consensus/election.js';
 import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
 import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
+import { formedWorld } from '../../../kit/worlds/world-steps.js';
 
 const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };
 const HOSTS = [5, 6, 7];
@@ -14,12 +15,7 @@ function crowd(world: World, others: number): World {
   return world;
 }
 
-function healthy(): World {
-  const world = new World({ settings });
-  world.runUntil('a healthy group', () => isHealthy(world));
-  world.run(3000);
-  return world;
-}
+const healthy = (): World => formedWorld({ settings }, 3000);
 
 describe('a group beside others that are changing', () => {
   it('fails over at once while there is room, and then makes room again', () => {

@@ -4,7 +4,7 @@ import { writableServers } from '../../../../tools/simulator/model/group-health.
 import { startClients } from '../../../../tools/simulator/world/clients.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
-import { Lab, M, S, at, heartbeatOf, viewOf, MASTER_DOWN } from '../../../kit/worlds/lab.js';
+import { Lab, S, at, heartbeatOf, viewOf, MASTER_DOWN } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
 
@@ -30,20 +30,10 @@ describe('the candidates for a failover', () => {
 describe("a candidate's turn", () => {
   it('does not come while only its own side reaches the best server, until the others have had time to probe it', () => {
     const views = [6, 7].map((n) => viewOf(S(n), { isDown: true, evidence: 'silent' }));
-    const lab = Lab.healthy({ self: 6 })
-      .passHealthy(1100)
-      .feed({ kind: 'unlinked', peer: M(5), isClosed: false });
+    const lab = Lab.healthy({ self: 6 }).passHealthy(1100).cut(5);
     const { state } = lab.hear(7, heartbeatOf({ views }));
-    const isTurnAfter = (ms: number): boolean => {
-      const sinceMs = state.now - ms;
-      return isCampaignDue(state, {
-        state: 'looking',
-        cause: 'failover',
-        sinceMs,
-        campaignAtMs: null,
-        hasReportedNoSuccessor: false,
-      });
-    };
+    const looking = { state: 'looking', cause: 'failover', campaignAtMs: null, hasReportedNoSuccessor: false } as const;
+    const isTurnAfter = (ms: number): boolean => isCampaignDue(state, { ...looking, sinceMs: state.now - ms });
     expect([isTurnAfter(500), isTurnAfter(1000)]).to.deep.equal([false, true]);
   });
 });
@@ -76,7 +66,7 @@ describe('an election that cannot succeed', () => {
 
   it('is not started for an operator either: the request waits for the voters', () => {
     const lab = Lab.healthy({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
-    lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] });
+    lab.askOrder(5, 7, 6);
     expect(lab.sent('voteRequest')).to.have.length(0);
     expect(lab.meet().sent('voteRequest')).not.to.have.length(0);
   });

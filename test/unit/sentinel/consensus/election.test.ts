@@ -1,18 +1,7 @@
 import { expect } from 'chai';
 import type { VoteRequest } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
-import {
-  E,
-  Lab,
-  M,
-  S,
-  heartbeatOf,
-  recordOf,
-  reportOf,
-  groupStateOf,
-  voteOf,
-  MASTER_DOWN,
-} from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, groupStateOf, voteOf, MASTER_DOWN } from '../../../kit/worlds/lab.js';
 import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
@@ -20,10 +9,7 @@ const BUSY = { isGranted: false, refusal: { kind: 'busy' } } as const;
 
 /** A voter that considers the master down. */
 function withMasterDown(): Lab {
-  const lab = Lab.healthy();
-  lab.see(5, REFUSED);
-  lab.pass(100);
-  lab.see(5, REFUSED).pass(10);
+  const lab = Lab.healthy().see(5, REFUSED).pass(100).see(5, REFUSED).pass(10);
   lab.take();
   return lab;
 }
@@ -32,13 +18,9 @@ function request(change: Partial<VoteRequest> = {}): VoteRequest {
   return { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: groupStateOf(), ...change };
 }
 
-function muted(): Lab {
-  return withMasterDown().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
-}
-
 function busy(): Lab {
   const lab = Lab.healthy({ self: 5 });
-  lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+  lab.askOrder(6, 5, 7);
   lab.take();
   return lab;
 }
@@ -46,7 +28,7 @@ function busy(): Lab {
 describe('a request of an operator', () => {
   it('starts no election until the candidate that has the vote of this monitor has had time to win', () => {
     const lab = Lab.healthy({ self: 5 }).hear(7, request({ purpose: 'change' }));
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.askOrder(6, 5, 7);
     expect(lab.sent('voteRequest')).to.deep.equal([]);
     expect(lab.passHealthy(500).sent('voteRequest')[0]).to.include({ epoch: 3 });
   });
@@ -60,18 +42,16 @@ describe('a candidate', () => {
 });
 
 describe('a vote', () => {
+  const healthy = () => Lab.healthy();
+  const votedFor7 = () => withMasterDown().hear(7, request());
+  const stateless = () => new Lab({ record: null });
+  const change = request({ purpose: 'change' });
   const rows: readonly [string, () => Lab, number, VoteRequest, string | null][] = [
     ['a higher epoch, and the master is down', withMasterDown, 7, request(), null],
     ['a much higher epoch, after a long absence', withMasterDown, 7, request({ epoch: E(100_000) }), null],
     ['a lower epoch', withMasterDown, 7, request({ epoch: E(0) }), 'promised epoch 1 to 10.0.0.5:26379'],
-    ['the same epoch, the same candidate again', () => withMasterDown().hear(7, request()), 7, request(), null],
-    [
-      'the same epoch, another candidate',
-      () => withMasterDown().hear(7, request()),
-      5,
-      request(),
-      'promised epoch 2 to 10.0.0.7:26379',
-    ],
+    ['the same epoch, the same candidate again', votedFor7, 7, request(), null],
+    ['the same epoch, another candidate', votedFor7, 5, request(), 'promised epoch 2 to 10.0.0.7:26379'],
     [
       'an epoch whose leader has already written a group state',
       withMasterDown,
@@ -79,33 +59,21 @@ describe('a vote', () => {
       request({ epoch: E(1) }),
       'promised epoch 1 to 10.0.0.5:26379',
     ],
-    ['the master is not down', () => Lab.healthy(), 7, request(), 'does not consider 10.0.0.5:6379 down'],
-    ['a change while the master is not down', () => Lab.healthy(), 7, request({ purpose: 'change' }), null],
-    [
-      'a change while only this monitor considers the master down',
-      withMasterDown,
-      7,
-      request({ purpose: 'change' }),
-      null,
-    ],
-    ["the voter's disk is failing", muted, 7, request(), 'cannot vote: ENOSPC'],
-    [
-      'the voter has no persistent state',
-      () => new Lab({ record: null }),
-      7,
-      request({ purpose: 'change' }),
-      'cannot vote: it has no state for this group yet',
-    ],
+    ['the master is not down', healthy, 7, request(), 'does not consider 10.0.0.5:6379 down'],
+    ['a change while the master is not down', healthy, 7, change, null],
+    ['a change while only this monitor considers the master down', withMasterDown, 7, change, null],
+    ["the voter's disk is failing", () => withMasterDown().failDisk(), 7, request(), 'cannot vote: ENOSPC'],
+    ['the voter has no persistent state', stateless, 7, change, 'cannot vote: it has no state for this group yet'],
     [
       'a change while the voter is working on another one',
       busy,
       7,
-      request({ epoch: E(5), purpose: 'change' }),
+      { ...change, epoch: E(5) },
       'is busy with another change',
     ],
     [
       'an unfinished failover, which any monitor may finish',
-      () => unfinished(),
+      unfinished,
       7,
       request({ epoch: E(9), groupState: null }),
       null,
@@ -214,8 +182,7 @@ describe('an election', () => {
 
   it('does not start when too few monitors consider the master down to win it', () => {
     const lab = Lab.healthy({ settings: { quorum: 1 } });
-    for (let n = 0; n < 40; n++)
-      lab.meet().see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
+    for (let n = 0; n < 40; n++) lab.meet().see(5, REFUSED).seeReplicas().pass(50);
     expect(lab.state.isOdown).to.equal(true);
     expect(lab.state.record.promised).to.equal(1);
   });

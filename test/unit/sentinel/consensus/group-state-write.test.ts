@@ -4,10 +4,6 @@ import type { Written } from '../../../../sentinel/model/message.js';
 import { compareGroupStates, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-function write(groupState: GroupState, epoch = groupState.epoch) {
-  return { kind: 'write', epoch, groupState } as const;
-}
-
 describe('a write of the group state', () => {
   const rows: readonly [string, number, Partial<GroupState>, boolean, number][] = [
     ['of the promised epoch is stored', 5, { epoch: E(5), version: 2 }, true, 2],
@@ -19,7 +15,7 @@ describe('a write of the group state', () => {
     it(what, () => {
       const record = recordOf({ promised: E(promised), votedFor: M(7), groupState: groupStateOf({ epoch: E(5) }) });
       const lab = new Lab({ record });
-      lab.hear(7, write(groupStateOf(change)));
+      lab.hearWrite(7, groupStateOf(change));
       const [answer] = lab.sent('written');
       expect(answer?.isStored).to.equal(isStored);
       expect(answer?.version).to.equal(change.version);
@@ -30,13 +26,13 @@ describe('a write of the group state', () => {
 
   it('of a higher epoch leaves the monitor no vote in that epoch', () => {
     const lab = new Lab();
-    lab.hear(7, write(groupStateOf({ epoch: E(6), version: 2 })));
+    lab.hearWrite(7, groupStateOf({ epoch: E(6), version: 2 }));
     expect(lab.state.record).to.include({ promised: 6, votedFor: null });
   });
 
   it('is acknowledged only when the record is on disk', () => {
     const lab = new Lab();
-    lab.hear(7, write(groupStateOf({ epoch: E(6), version: 2 })));
+    lab.hearWrite(7, groupStateOf({ epoch: E(6), version: 2 }));
     const kinds = lab.take().map((effect) => (effect.kind === 'send' ? effect.message.kind : effect.kind));
     expect(kinds.indexOf('persist')).to.be.within(0, kinds.indexOf('written') - 1);
   });
@@ -54,7 +50,7 @@ describe('a write of the group state', () => {
       const groupState = groupStateOf({ epoch: E(3), version: 9, ...change });
       expect(isWellFormed(groupState)).to.equal(false);
       const lab = new Lab();
-      lab.hear(7, write(groupState)).learn(7, groupState);
+      lab.hearWrite(7, groupState).learn(7, groupState);
       lab.hear(7, { kind: 'voteRequest', epoch: E(4), purpose: 'change', groupState });
       expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
       expect(lab.sent('written')).to.have.length(0);
@@ -63,15 +59,14 @@ describe('a write of the group state', () => {
 
   it('is ignored when its group state has another epoch than the message', () => {
     const lab = new Lab();
-    lab.hear(7, write(groupStateOf({ epoch: E(9), version: 2 }), E(5)));
+    lab.hear(7, { kind: 'write', epoch: E(5), groupState: groupStateOf({ epoch: E(9), version: 2 }) });
     expect(lab.state.record).to.deep.equal(recordOf());
   });
 
   it('of an impossible epoch is ignored', () => {
     const lab = new Lab();
-    lab
-      .hear(7, write(groupStateOf({ epoch: E(5_000_000), version: 2 })))
-      .learn(7, groupStateOf({ epoch: E(5_000_000) }));
+    lab.hearWrite(7, groupStateOf({ epoch: E(5_000_000), version: 2 }));
+    lab.learn(7, groupStateOf({ epoch: E(5_000_000) }));
     expect(lab.state.record).to.deep.equal(recordOf());
   });
 });
@@ -158,10 +153,7 @@ describe('a group state that a peer sends without a write', () => {
     lab.take();
     lab.hear(5, heartbeatOf()).hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(1);
-    lab
-      .lose(5)
-      .feed({ kind: 'linked', peer: M(5) })
-      .hear(5, heartbeatOf());
+    lab.lose(5).link(5).hear(5, heartbeatOf());
     expect(lab.sent('groupState')).to.have.length(2);
   });
 });
@@ -200,11 +192,9 @@ describe('the high-water mark', () => {
 
 describe('group states', () => {
   it('are ordered by epoch, then by version; a missing group state counts as the oldest', () => {
-    const [a, b, c] = [
-      groupStateOf({ version: 9 }),
-      groupStateOf({ epoch: E(2), version: 1 }),
-      groupStateOf({ epoch: E(2), version: 2 }),
-    ];
+    const a = groupStateOf({ version: 9 });
+    const b = groupStateOf({ epoch: E(2), version: 1 });
+    const c = groupStateOf({ epoch: E(2), version: 2 });
     expect(compareGroupStates(a, b)).to.be.lessThan(0);
     expect(compareGroupStates(c, b)).to.be.greaterThan(0);
     expect(compareGroupStates(b, b)).to.equal(0);

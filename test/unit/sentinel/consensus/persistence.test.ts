@@ -6,15 +6,13 @@ describe('a monitor without persistent state', () => {
 
   it('votes again once it has heard from enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });
-    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf({ promised: E(4) }));
+    lab.link(5).hear(5, heartbeatOf({ promised: E(4) }));
     lab.learn(5, groupStateOf());
     expect(lab.state.isRecovering).to.equal(true);
-    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, heartbeatOf({ promised: E(9) }));
+    lab.link(7).hear(7, heartbeatOf({ promised: E(9) }));
     expect(lab.state.isRecovering).to.equal(true);
-    lab
-      .pass(lab.state.periods.electionMs)
-      .hear(5, heartbeatOf({ promised: E(4) }))
-      .hear(7, heartbeatOf({ promised: E(9) }));
+    lab.pass(lab.state.periods.electionMs);
+    lab.hear(5, heartbeatOf({ promised: E(4) })).hear(7, heartbeatOf({ promised: E(9) }));
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 9, votedFor: null });
     expect(lab.wanted('persist').at(-1)?.record.promised).to.equal(9);
@@ -23,12 +21,12 @@ describe('a monitor without persistent state', () => {
   it('does not vote again when it has heard only from former voters, which may not know its last vote', () => {
     const lab = new Lab({ record: null, self: 7, settings: { quorum: null } });
     const version = { epoch: E(4), version: 11 };
-    for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
+    for (const n of [5, 6]) lab.link(n);
     lab.pass(lab.state.periods.electionMs + 50);
     for (const n of [5, 6]) lab.hear(n, heartbeatOf({ promised: E(4), version }));
     lab.learn(5, groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }));
     expect(lab.state.isRecovering).to.equal(true);
-    for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, heartbeatOf({ promised: E(10), version }));
+    for (const n of [8, 9]) lab.link(n).hear(n, heartbeatOf({ promised: E(10), version }));
     expect(lab.state.isRecovering).to.equal(false);
     expect(lab.state.record).to.include({ promised: 10, votedFor: null });
   });
@@ -41,9 +39,9 @@ describe('a monitor without persistent state', () => {
 
   it('learns the group state, but does not lead and accepts no request', () => {
     const lab = new Lab({ record: null });
-    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, heartbeatOf());
+    lab.link(5).hear(5, heartbeatOf());
     lab.learn(5, groupStateOf()).seeAll();
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.askOrder(6, 5, 7);
     lab.hear(5, { kind: 'request', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
     expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
     expect(lab.sent('voteRequest')).to.have.length(0);
@@ -52,7 +50,7 @@ describe('a monitor without persistent state', () => {
 
   it('acknowledges no write', () => {
     const lab = new Lab({ record: null });
-    lab.hear(5, { kind: 'write', epoch: E(1), groupState: groupStateOf() });
+    lab.hearWrite(5, groupStateOf());
     expect(lab.sent('written')).to.have.length(0);
   });
 
@@ -65,10 +63,10 @@ describe('a monitor without persistent state', () => {
 
 describe('a monitor whose disk fails', () => {
   const FULL = { kind: 'diskFailed', reason: 'ENOSPC' };
-  const muted = (): Lab => Lab.healthy().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+  const muted = (): Lab => Lab.healthy().failDisk();
 
   it('reports this once, and notifies the others that it cannot vote', () => {
-    const lab = muted().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+    const lab = muted().failDisk();
     expect(lab.emitted().filter((name) => name === 'monitorMuted')).to.have.length(1);
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 1, muted: FULL });
   });
@@ -115,15 +113,15 @@ describe('a monitor whose disk fails', () => {
 
   it('stops leading', () => {
     const lab = Lab.healthy({ self: 5 });
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.askOrder(6, 5, 7);
     expect(lab.leadership).to.equal('campaigning');
-    lab.feed({ kind: 'persistFailed', reason: 'EROFS' });
+    lab.failDisk('EROFS');
     expect(lab.leadership).to.equal('idle');
   });
 
   it('forwards requests to a monitor that can vote', () => {
-    const lab = Lab.healthy({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    const lab = Lab.healthy({ self: 5 }).failDisk('EROFS');
+    lab.askOrder(6, 5, 7);
     expect(lab.sent('request')).to.have.length(1);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { isHealthy, writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { writableServers } from '../../../../tools/simulator/model/group-health.js';
 import type { ModelServer } from '../../../../tools/simulator/model/model-server.js';
-import { World } from '../../../../tools/simulator/world/world.js';
+import { formedWorld } from '../../../kit/worlds/world-steps.js';
 
 const COMPLETE = 5000;
 
@@ -11,8 +11,7 @@ describe('a successor whose stream ends in an incomplete record', () => {
     ['more', 3000],
   ] as const) {
     it(`stays the master when it drops ${what} than maxLagBytes`, () => {
-      const world = new World({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } });
-      world.runUntil('first group state', () => isHealthy(world));
+      const world = formedWorld({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } });
       world.write(world.server(5), COMPLETE + bytes);
       world.run(3000);
       const successor = world.server(6);

@@ -3,6 +3,7 @@ import { probeSoon } from '../../../../sentinel/detection/probe.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED = { kind: 'refused' } as const;
+const UNLINKED = reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: false } });
 
 describe('probing the servers', () => {
   it('happens four times per down_after, ten times for the local server, and never while a probe is outstanding', () => {
@@ -36,11 +37,7 @@ describe('probing the servers', () => {
     ['a lost connection', (lab) => lab.feed({ kind: 'connectionLost', server: S(6) })],
     ['a request from a peer', (lab) => lab.hear(7, { kind: 'probeRequest', server: S(6) })],
     ['a missing response', (lab) => lab.see(6, { kind: 'silent' })],
-    [
-      'a replica whose link is down',
-      (lab) =>
-        lab.see(6, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: false } })),
-    ],
+    ['a replica whose link is down', (lab) => lab.see(6, UNLINKED)],
     ['a newer group state', (lab) => lab.learn(7, groupStateOf({ version: 2, order: [S(6), S(5), S(7)] }))],
   ];
   for (const [what, happens] of NEEDS_REPORT) {
@@ -184,19 +181,13 @@ describe('the verdict of the quorum', () => {
   });
 
   it('only the local monitor is trusted immediately when it reports that the process has exited', () => {
-    const gone = [viewOf(S(5), { isDown: true, evidence: 'refused' })];
-    const localMonitor = Lab.healthy()
-      .pass(5)
-      .hear(5, heartbeatOf({ views: gone }));
-    expect(localMonitor.state.serverHealth.get(S(5))?.isDown).to.equal(true);
-    const another = Lab.healthy()
-      .pass(5)
-      .hear(7, heartbeatOf({ views: gone }));
-    expect(another.state.serverHealth.get(S(5))?.isDown).to.equal(false);
-    const silent = Lab.healthy()
-      .pass(5)
-      .hear(5, heartbeatOf({ views: down }));
-    expect(silent.state.serverHealth.get(S(5))?.isDown, 'silence is no proof').to.equal(false);
+    const isDownAfter = (n: number, evidence: 'refused' | 'silent') => {
+      const heartbeat = heartbeatOf({ views: [viewOf(S(5), { isDown: true, evidence })] });
+      return Lab.healthy().pass(5).hear(n, heartbeat).state.serverHealth.get(S(5))?.isDown;
+    };
+    expect(isDownAfter(5, 'refused')).to.equal(true);
+    expect(isDownAfter(7, 'refused')).to.equal(false);
+    expect(isDownAfter(5, 'silent'), 'silence is no proof').to.equal(false);
   });
 
   it('a heartbeat of a monitor outside the group is ignored', () => {

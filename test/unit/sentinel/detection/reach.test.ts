@@ -41,7 +41,7 @@ describe('a master that a majority cannot reach', () => {
   });
 
   it('may be reachable again for a monitor whose link has just recovered', () => {
-    const lab = isolatedMaster().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+    const lab = isolatedMaster().cut(7);
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
     expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, null]);

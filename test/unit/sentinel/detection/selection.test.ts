@@ -23,17 +23,6 @@ function upstream(change: Partial<{ isLinked: boolean; downMs: number | null; is
   return { upstream: { master: S(5), isLinked: true, downMs: 0, isSyncing: false, ...change } };
 }
 
-describe('a replica with a backlog', () => {
-  const busy = candidate(6, { report: reportOf('replica', { hasBacklog: true }) });
-  const first = (offset: number, isPlanned: boolean) =>
-    rank([busy, candidate(7, { report: reportOf('replica', { position: at(offset) }) })], { ...rules, isPlanned })[0]
-      ?.server;
-
-  it('is chosen in a failover only if it has more writes, and in a switchover not even then', () => {
-    expect([first(1000, false), first(990, false), first(990, true)]).to.deep.equal([S(7), S(6), S(7)]);
-  });
-});
-
 describe('selection', () => {
   const rows: readonly [string, Candidate, Rules, string | null][] = [
     ['a healthy replica', candidate(6), rules, null],
@@ -92,6 +81,7 @@ describe('selection', () => {
 
   for (const [what, change] of [
     ['has a worse priority', { report: reportOf('replica', { priority: 200 }) }],
+    ['has a backlog', { report: reportOf('replica', { hasBacklog: true }) }],
     ['is drained', { isDrained: true }],
     ['has failed as master', { hasFailedRecently: true }],
   ] as const) {

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { healthierSuccessor, successors } from '../../../../sentinel/detection/successor.js';
-import { Lab, M, S, at, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, S, at, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
 const withoutMaster = (): Lab =>
   Lab.healthy({ self: 6 })
     .passHealthy(1100)
-    .feed({ kind: 'unlinked', peer: M(5), isClosed: false })
+    .cut(5)
     .see(6, reportOf('replica', { position: at(1100) }));
 const views = [viewOf(S(6), { evidence: 'silent', isDown: true }), viewOf(S(7))];
 
@@ -17,8 +17,8 @@ describe('the successor of a failed master', () => {
   });
 
   it('is the server with more data while a voter that was partitioned has not probed the servers again', () => {
-    const lab = withoutMaster().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
-    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, heartbeatOf({ views }));
+    const lab = withoutMaster().cut(7);
+    lab.link(7).hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
   });
 });

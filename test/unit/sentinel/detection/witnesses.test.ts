@@ -27,6 +27,11 @@ function promotions(lab: Lab) {
   return lab.wanted('promote');
 }
 
+function expectNoWitness(promotion: unknown): void {
+  expect(promotion).to.include({ server: S(6) });
+  expect(promotion).not.to.have.property('witnesses');
+}
+
 describe('the number of witnesses', () => {
   it('is the minimum that intersects every set of replicas that may have acknowledged a write', () => {
     for (const count of [2, 3, 4, 5]) {
@@ -64,10 +69,7 @@ describe('a failover with acknowledgements: 1', () => {
   it('needs no witness after --accept-loss', () => {
     const lab = withoutMaster(REFUSED).lose(5);
     lab.ask({ kind: 'failover', acceptLossBytes: 1 });
-    const [promotion] = promotions(lab);
-    expect(promotion)
-      .to.include({ server: S(6) })
-      .and.not.have.property('witnesses');
+    expectNoWitness(promotions(lab)[0]);
   });
 
   it('does not consider a successor promoted if it claims to be master but failed to fetch the writes', () => {
@@ -125,11 +127,7 @@ describe('replicas that are more than max_lag behind a failed master', () => {
   function whyNot(last: Partial<ServerReport>) {
     const lab = Lab.healthy({ self: 6, settings });
     const position = lab.state.record.highWaterMark ?? expect.fail('there is no high-water mark');
-    const ahead = reportOf('master', {
-      position: { ...position, offset: position.offset + 1e9 },
-
-      ...last,
-    });
+    const ahead = reportOf('master', { position: { ...position, offset: position.offset + 1e9 }, ...last });
     for (let n = 0; n < 3; n++) lab.see(5, ahead);
     for (let n = 0; n < 5; n++) lab.see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
     return whyUnfit(lab.state, S(6));
@@ -182,18 +180,12 @@ describe('an asynchronous failover beside a replica of priority 0 that is ahead'
 describe('no witness is needed', () => {
   for (const acknowledgements of [0, 2]) {
     it(`with acknowledgements: ${acknowledgements} and two replicas`, () => {
-      const [promotion] = promotions(withoutMaster(REFUSED, acknowledgements));
-      expect(promotion)
-        .to.include({ server: S(6) })
-        .and.not.have.property('witnesses');
+      expectNoWitness(promotions(withoutMaster(REFUSED, acknowledgements))[0]);
     });
   }
 
   it('in a switchover', () => {
-    const [promotion] = inSwitchover('promoting', settings).wanted('promote');
-    expect(promotion)
-      .to.include({ server: S(6) })
-      .and.not.have.property('witnesses');
+    expectNoWitness(inSwitchover('promoting', settings).wanted('promote')[0]);
   });
 });
 

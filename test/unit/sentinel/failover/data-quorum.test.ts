@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
-import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
+import { agreedMaster } from '../../../../tools/simulator/model/group-health.js';
 import type { BreakableRule } from '../../../../tools/simulator/model/cluster.js';
 import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
 import { startClients } from '../../../../tools/simulator/world/clients.js';
-import { World } from '../../../../tools/simulator/world/world.js';
+import type { World } from '../../../../tools/simulator/world/world.js';
+import { formedWorld } from '../../../kit/worlds/world-steps.js';
 
 const FAR_BEHIND = 1_000_000;
 
@@ -63,8 +64,7 @@ describe('the removal of a host from a synchronous group', () => {
 function syncWorld(without: readonly BreakableRule[] = []): World {
   const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
   const settings = { lease, quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
-  const world = new World({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
-  world.runUntil('a healthy group', () => isHealthy(world));
+  const world = formedWorld({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
   startAgents(world, 1);
   startClients(world, 30);
   world.run(1200);

@@ -10,7 +10,7 @@ const localMonitor = (settings = {}): Lab => Lab.healthy({ self: 5, settings: { 
 
 /** Monitor 8 has linked, knows the group state, and could vote; its server responds. */
 function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, replicas = [S(9)].slice(1) } = {}): Lab {
-  lab.feed({ kind: 'linked', peer: M(8) });
+  lab.link(8);
   lab.hear(8, heartbeatOf({ views: [], muted, version: { epoch: heartbeatOf().promised, version } }));
   lab.see(8, reportOf('master', { replicas }));
   return lab.answerProbes();

@@ -86,7 +86,7 @@ describe('a leader of a group whose servers can be controlled only locally', () 
 
   it('chooses no server whose monitor is gone', () => {
     const lab = Lab.healthy({ self: 5, settings: OWN_HOST }).lose(6);
-    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.askOrder(6, 5, 7);
     expect(lab.answer()).to.deep.include({ isDone: false, code: 'E_NOT_ELIGIBLE' });
     expect(lab.answer()?.text).to.include('its local monitor is down or unable to promote it');
   });
@@ -195,15 +195,8 @@ function tooLate(lab: Lab): Pick<ActionRequest, 'heard'> {
 }
 
 function ask(lab: Lab, change: Partial<ActionRequest> = {}): Lab {
-  const plain = {
-    kind: 'actionRequest',
-    epoch: E(1),
-    seq: 3,
-    heard: latest(lab),
-    withinMs: 100,
-    action: PROMOTE,
-  } as const;
-  return lab.hear(5, { ...plain, ...change });
+  const plain = { epoch: E(1), seq: 3, heard: latest(lab), withinMs: 100, action: PROMOTE };
+  return lab.hear(5, { kind: 'actionRequest', ...plain, ...change });
 }
 
 function refusal(lab: Lab): string {

@@ -1,13 +1,17 @@
 import { expect } from 'chai';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { E, Lab, M, S, at, heartbeatOf, reportOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, reportOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
+import { ended, stored } from '../../../kit/worlds/leadership-lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const failover: Change = { kind: 'failover', acceptLossBytes: 0 };
 const REFUSED = { kind: 'refused' } as const;
 const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
+const PRIORITY_0 = reportOf('replica', { priority: 0 });
 
 const healthy = (): Lab => Lab.healthy({ self: 5 });
+const masterDown = (): Lab => healthy().see(5, REFUSED);
+const noReplica = (): Lab => healthy().see(6, PRIORITY_0).see(7, PRIORITY_0);
 
 describe('an operator’s request', () => {
   const rows: readonly [string, () => Lab, Change, string, string][] = [
@@ -37,14 +41,14 @@ describe('an operator’s request', () => {
     ],
     [
       'a successor that may not be master',
-      () => healthy().see(6, reportOf('replica', { priority: 0 })),
+      () => healthy().see(6, PRIORITY_0),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
       'its priority is 0',
     ],
     [
       'a successor that would refuse writes that the master accepts',
-      () => healthy().see(6, reportOf('replica', { refusal: 'cannot-save' })),
+      () => healthy().see(6, CANNOT_SAVE),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
       '10.0.0.6:6379 (cannot save) would refuse writes as master: free disk space, or check the server log. Nothing was',
@@ -63,28 +67,10 @@ describe('an operator’s request', () => {
       'E_NOT_ELIGIBLE',
       'is unreachable',
     ],
-    [
-      'another master while the master is down',
-      () => healthy().see(5, REFUSED),
-      order(6, 5, 7),
-      'E_BUSY',
-      'try again after the failover',
-    ],
-    [
-      'a failover before the quorum agreed',
-      () => healthy().see(5, REFUSED),
-      failover,
-      'E_BUSY',
-      'no quorum has declared it down yet',
-    ],
-    ['a failover without a replica', () => noReplica(), failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
-    [
-      'an unfinished change of another monitor',
-      () => resuming(),
-      order(7, 5, 6),
-      'E_BUSY',
-      'another change is finishing',
-    ],
+    ['another master while the master is down', masterDown, order(6, 5, 7), 'E_BUSY', 'try again after the failover'],
+    ['a failover before the quorum agreed', masterDown, failover, 'E_BUSY', 'no quorum has declared it down yet'],
+    ['a failover without a replica', noReplica, failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
+    ['an unfinished change of another monitor', resuming, order(7, 5, 6), 'E_BUSY', 'another change is finishing'],
   ];
   for (const [what, build, change, code, text] of rows) {
     it(`${what}: ${code}`, () => {
@@ -97,7 +83,7 @@ describe('an operator’s request', () => {
   }
 
   it('succeeds immediately when nothing has to change', () => {
-    const lab = healthy().ask(order(5, 6, 7));
+    const lab = healthy().askOrder(5, 6, 7);
     expect(lab.answer()).to.deep.include({ isDone: true });
     expect(lab.leadership).to.equal('idle');
   });
@@ -109,12 +95,7 @@ describe('an operator’s request', () => {
     it(`for a switchover waits for a replica that responds late, until its probe fails: ${change.kind}`, () => {
       const waiting = (): Lab => {
         const lab = healthy().feed({ kind: 'requested', id: 'r', change }, 10);
-        for (let ms = 0; ms < 300; ms += 10)
-          lab
-            .see(5, reportOf('master'))
-            .see(7, reportOf('replica', { priority: 0 }))
-            .meet()
-            .pass(10);
+        for (let ms = 0; ms < 300; ms += 10) lab.see(5, reportOf('master')).see(7, PRIORITY_0).meet().pass(10);
         return lab;
       };
       expect([waiting().answer(), waiting().leadership]).to.deep.equal([undefined, 'idle']);
@@ -128,37 +109,31 @@ describe('an operator’s request', () => {
   });
 
   it('for a successor that refuses writes is executed if the master refuses them, too', () => {
-    const lab = healthy()
-      .seeAll({ refusal: 'memory-full' })
-      .ask(order(6, 5, 7));
+    const lab = healthy().seeAll({ refusal: 'memory-full' }).askOrder(6, 5, 7);
     expect(lab.leadership).to.equal('campaigning');
   });
 
   it('is forwarded to the master’s local monitor, and the response is relayed back', () => {
-    const lab = Lab.healthy({ self: 6 }).ask(order(6, 5, 7));
+    const lab = Lab.healthy({ self: 6 }).askOrder(6, 5, 7);
     expect(lab.sent('request')).to.deep.equal([{ kind: 'request', id: 'r', change: order(6, 5, 7) }]);
     lab.hear(5, { kind: 'response', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
   it('that was forwarded to the master’s local monitor is answered when that monitor is lost', () => {
-    const lab = Lab.healthy({ self: 6 })
-      .ask(order(6, 5, 7))
-      .lose(5);
+    const lab = Lab.healthy({ self: 6 }).askOrder(6, 5, 7).lose(5);
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
   it('is answered after ten seconds at the latest', () => {
-    const lab = Lab.healthy({ self: 6 })
-      .ask(order(6, 5, 7))
-      .passHealthy(9900);
+    const lab = Lab.healthy({ self: 6 }).askOrder(6, 5, 7).passHealthy(9900);
     expect(lab.answer()).to.equal(undefined);
     lab.passHealthy(200);
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
   it('that fails because the master’s local monitor is silent gets a response that names it and says what to do', () => {
-    const lab = Lab.healthy({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
+    const lab = Lab.healthy({ self: 6 }).cut(5);
     lab.ask(failover);
     for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
       lab.pass(50).hear(7, heartbeatOf()).answerProbes();
@@ -200,10 +175,12 @@ describe('an operator’s request', () => {
   });
 
   it('is refused when its leader had to finish another change instead', () => {
-    const lab = healthy().ask(order(6, 5, 7));
+    const lab = healthy().askOrder(6, 5, 7);
     const groupState = groupStateOf({ version: 2, phase: 'promoting', target: S(7) });
     lab.hear(7, voteOf(lab.state.record.promised, { groupState }));
-    for (const phase of ['recorded', 'promoted', 'settled']) finishStep(lab, phase);
+    stored(lab);
+    ended(lab, 'promote', 7);
+    stored(lab);
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(7) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
   });
@@ -215,20 +192,15 @@ describe('an operator’s request', () => {
     ] as const) {
       const lab = healthy().ask(order(5, 7, 6), 'first');
       for (const n of [6, 7]) lab.hear(n, { ...refusalOf(lab), isGranted: true });
-      finishStep(lab, 'recorded');
+      stored(lab);
       lab.pass(10);
       expect(lab.leadership).to.equal('leading');
       lab.meet({ promised: E(promised) }, { promised: E(2) }).take();
-      lab.ask(order(6, 5, 7));
+      lab.askOrder(6, 5, 7);
       expect(lab.sent(kind)[0]).to.include({ epoch });
     }
   });
 });
-
-function noReplica(): Lab {
-  const lab = Lab.healthy({ self: 5 });
-  return lab.see(6, reportOf('replica', { priority: 0 })).see(7, reportOf('replica', { priority: 0 }));
-}
 
 /** Another monitor was working on a change a moment ago. */
 function resuming(): Lab {
@@ -238,14 +210,4 @@ function resuming(): Lab {
 
 function refusalOf(lab: Lab) {
   return voteOf(lab.state.record.promised, { isGranted: false, refusal: { kind: 'busy' } });
-}
-
-/** Answers the step in progress, as a majority or a server would. */
-function finishStep(lab: Lab, phase: string): void {
-  const groupState = lab.state.record.groupState;
-  if (groupState === null) throw new Error('no group state');
-  const { epoch, version } = groupState;
-  if (phase === 'promoted') {
-    lab.performed('promote', 7, { isDone: true, position: at(1000) });
-  } else lab.hear(6, { kind: 'written', epoch, version, isStored: true, promised: epoch });
 }

@@ -13,7 +13,7 @@ import {
   reportMasterDown,
   vote,
 } from '../../../kit/worlds/leadership-lab.js';
-import { Lab, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, S, at, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /**
  * For each row of the transition table, by name: drives a monitor through that transition and returns its lab.
@@ -73,21 +73,15 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'unfencing on failed': () => after(inUnfencing(), (lab) => failed(lab, 'unfence', 6)),
   'unfencing on deposed': () => after(inUnfencing(), depose),
   'reverting on deposed': () => after(inRollback(), depose),
-  ...Object.fromEntries(
-    (
-      [
-        'campaigning',
-        'leading',
-        'recording',
-        'preparing',
-        'holding',
-        'synchronizing',
-        'demoting',
-        'promoting',
-        'committing',
-      ] as const
-    ).map((state) => [`${state} on deposed`, () => after(inSwitchover(state), depose)]),
-  ),
+  'campaigning on deposed': () => after(inSwitchover('campaigning'), depose),
+  'leading on deposed': () => after(inSwitchover('leading'), depose),
+  'recording on deposed': () => after(inSwitchover('recording'), depose),
+  'preparing on deposed': () => after(inSwitchover('preparing'), depose),
+  'holding on deposed': () => after(inSwitchover('holding'), depose),
+  'synchronizing on deposed': () => after(inSwitchover('synchronizing'), depose),
+  'demoting on deposed': () => after(inSwitchover('demoting'), depose),
+  'promoting on deposed': () => after(inSwitchover('promoting'), depose),
+  'committing on deposed': () => after(inSwitchover('committing'), depose),
 };
 
 function after(lab: Lab, act: (lab: Lab) => void): Lab {
@@ -131,6 +125,5 @@ function despairing(): Lab {
   const lab = Lab.healthy({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   reportMasterDown(lab);
   lab.pass(80);
-  lab.see(6, reportOf('replica')).see(7, reportOf('replica')).pass(10);
-  return lab;
+  return lab.seeReplicas().pass(10);
 }

@@ -7,14 +7,14 @@ import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
+/** What all fences of these tests have in common. */
+const FENCE = { kind: 'fence', lastResort: 'suspend' } as const;
 const FAILED = { isDone: false, reason: 'no' } as const;
 
 /** The master's local monitor. It has a lease, and its server is unfenced. */
 function unfencedMaster(): Lab {
   const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas: null } }).passHealthy(300);
-  lab.grantLease();
-  lab.performed('unfence', 5);
-  lab.take();
+  lab.grantLease().performed('unfence', 5).take();
   return lab;
 }
 
@@ -39,14 +39,7 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence')).to.have.length(0);
     lab.passWithoutVoters(300);
     const [fence] = lab.wanted('fence');
-    expect(fence).to.deep.equal({
-      kind: 'fence',
-      server: S(5),
-      askMs: 90,
-      timeoutMs: 200,
-      keepsClients: false,
-      lastResort: 'suspend',
-    });
+    expect(fence).to.deep.equal({ ...FENCE, server: S(5), askMs: 90, timeoutMs: 200, keepsClients: false });
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     lab.performed('fence', 5);
     lab.take();
@@ -182,14 +175,8 @@ describe('the guard of the local server', () => {
 
   it('keeps a replica fenced, and leaves its readers connected', () => {
     const lab = new Lab({ self: 6, settings: { lease } }).meet().seeAll();
-    expect(lab.wanted('fence').at(-1)).to.deep.equal({
-      kind: 'fence',
-      server: S(6),
-      askMs: 1000,
-      timeoutMs: 2000,
-      keepsClients: true,
-      lastResort: 'suspend',
-    });
+    const fence = lab.wanted('fence').at(-1);
+    expect(fence).to.deep.equal({ ...FENCE, server: S(6), askMs: 1000, timeoutMs: 2000, keepsClients: true });
   });
 
   it('fences immediately when another server is master', () => {
@@ -362,10 +349,8 @@ describe('the watchdog of the local server', () => {
   });
 
   it('is disarmed for a replica, and does not exist without leases', () => {
-    expect(watchdogCommand(Lab.healthy({ self: 6, settings: { lease } }).state)).to.deep.equal({
-      kind: 'disarm',
-      server: S(6),
-    });
+    const replica = Lab.healthy({ self: 6, settings: { lease } });
+    expect(watchdogCommand(replica.state)).to.deep.equal({ kind: 'disarm', server: S(6) });
     expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.equal(null);
   });
 
@@ -374,10 +359,8 @@ describe('the watchdog of the local server', () => {
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('renew');
     const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
     lab.state.record = { ...lab.state.record, groupState: { ...lab.state.record.groupState!, pause } };
-    expect([watchdogCommand(lab.state)?.kind, finalWatchdogCommand(lab.state)?.kind]).to.deep.equal([
-      'renew',
-      'disarm',
-    ]);
+    expect(watchdogCommand(lab.state)?.kind).to.equal('renew');
+    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('disarm');
     const guard = { ...lab.state.guard, waivedReplicas: 1 };
     expect(finalWatchdogCommand({ ...lab.state, guard })?.kind, 'during a full sync').to.equal('renew');
     lab.passWithoutVoters(800);

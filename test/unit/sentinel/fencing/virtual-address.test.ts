@@ -247,7 +247,7 @@ describe('the virtual addresses of a group', () => {
 
 /** Runs a switchover to server 6 until the old master is told to follow. */
 function demoting(lab: Lab): void {
-  lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+  lab.askOrder(6, 5, 7);
   vote(lab, true);
   stored(lab);
   lab.pass(5).see(5, reportOf('master')).see(6, reportOf('replica')).pass(5);

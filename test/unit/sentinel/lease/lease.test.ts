@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { isLocalMonitorGone } from '../../../../sentinel/lease/unfenceable.js';
-import { E, Lab, M, NO_LEASE, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
-const asks = (change = {}) => heartbeatOf({ ...NO_LEASE, lease: { lengthMs: 1000 }, ...change });
+const asks = (change = {}) => heartbeatOf({ lease: { lengthMs: 1000 }, ...change });
+const FENCED = reportOf('master', { isFenced: true });
 const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
 
 /** A voter that is not the local monitor, long after its start. */
@@ -72,7 +73,7 @@ describe('a voter and the lease', () => {
   it('promises the old master of a switchover nothing after a restart, while its successor may have a lease', () => {
     const groupState = groupStateOf({ phase: 'switchover', target: S(7) });
     const lab = Lab.healthy({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }), settings: { lease } });
-    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+    lab.cut(7);
     expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
     expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
   });
@@ -106,7 +107,7 @@ describe('a voter and the lease', () => {
   });
 
   it('promises a lease even if its disk fails, because it then cannot vote for another monitor', () => {
-    const lab = voter().feed({ kind: 'persistFailed', reason: 'ENOSPC' }).hear(5, asks());
+    const lab = voter().failDisk().hear(5, asks());
     expect(lab.sent('leased')).to.have.length(1);
   });
 });
@@ -154,11 +155,7 @@ describe('a local monitor and the lease', () => {
 
   it('still asks for a lease when the master only refuses writes', () => {
     const lab = localMonitor();
-    for (let n = 0; n < 40; n++)
-      lab
-        .pass(50)
-        .see(5, reportOf('master', { isFenced: true }))
-        .meet({}, {});
+    for (let n = 0; n < 40; n++) lab.pass(50).see(5, FENCED).meet();
     expect(lab.state.serverHealth.get(S(5))?.evidence).to.not.equal('silent');
     lab.take();
     lab.pass(300);
@@ -194,12 +191,8 @@ describe('a silent local monitor', () => {
     ['is not gone before two leases have passed', silent(1950), false],
     ['is gone after two leases', silent(2000), true],
     ['is gone when its process has exited', silent(0).lose(5), true],
-    [
-      'is not gone when only its link has closed',
-      silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: false }),
-      false,
-    ],
-    ['is not gone when a new link was established', silent(2000).feed({ kind: 'linked', peer: M(5) }), false],
+    ['is not gone when only its link has closed', silent(0).cut(5), false],
+    ['is not gone when a new link was established', silent(2000).link(5), false],
   ] as const) {
     it(what, () => {
       expect(isLocalMonitorGone(lab.state, S(5))).to.equal(isGone);
@@ -215,11 +208,7 @@ describe('a silent local monitor', () => {
       return lab.sent('vote').at(-1)?.refusal?.kind;
     };
     const watch = (ms: number): void => {
-      for (let left = ms; left > 0; left -= 50)
-        lab
-          .pass(50)
-          .hear(7, heartbeatOf())
-          .see(5, reportOf('master', { isFenced: true }));
+      for (let left = ms; left > 0; left -= 50) lab.pass(50).hear(7, heartbeatOf()).see(5, FENCED);
     };
     watch(2800);
     expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'fenced' });

@@ -3,7 +3,7 @@ import { writeStop } from '../../../../sentinel/fencing/write-stop.js';
 import { isHealthy } from '../../../../tools/simulator/model/group-health.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
-import { startFenced } from '../../../kit/worlds/world-steps.js';
+import { startFenced, restartMonitors } from '../../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 0 };
 
@@ -60,8 +60,7 @@ describe('fencing tokens', () => {
 
   it('are not needed by a master that works throughout a restart of its local monitor', () => {
     const [before, count] = [epoch(), tokens.length];
-    world.kill(5);
-    world.start(5);
+    restartMonitors(world, 5);
     world.run(3000);
     expect([epoch(), tokens.length, world.server(5).isWritable]).to.deep.equal([before, count, true]);
   });
@@ -81,8 +80,7 @@ describe('fencing tokens', () => {
   it('need no further election for a switchover to a host that was restarted', () => {
     const switchOverTo = (n: number, ...rest: number[]) =>
       untilNextToken(() => world.request(5, `to ${n}`, { kind: 'order', order: [n, ...rest].map((each) => S(each)) }));
-    world.kill(6);
-    world.start(6);
+    restartMonitors(world, 6);
     world.run(2000);
     const before = epoch();
     expect(switchOverTo(6, 5, 7)).to.equal(M(6));

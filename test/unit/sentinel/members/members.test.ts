@@ -83,7 +83,7 @@ describe('members', () => {
   });
 
   it('a monitor that cannot write to its disk cannot lead, even if the group has a quorum', () => {
-    const lab = Lab.healthy().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+    const lab = Lab.healthy().failDisk();
     expect(hasQuorum(lab.state)).to.equal(true);
     expect(canLead(lab.state)).to.equal(false);
     lab.feed({ kind: 'persisted', record: lab.state.record });

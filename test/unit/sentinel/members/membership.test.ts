@@ -23,21 +23,16 @@ const without7 = (change: Partial<GroupState> = {}): GroupState =>
   groupStateOf({ version: 3, order: [S(5), S(6)], voters: [M(5), M(6)], former: [FORMER], ...change });
 
 describe('a group state with next members', () => {
+  const next = (order: readonly number[], voters: readonly number[]) => ({
+    next: { order: order.map(S), voters: voters.map(M), former: [] },
+  });
   const rows: readonly [string, GroupState, boolean][] = [
     ['one voter more', joint(), true],
     ['one voter fewer', joint({ next: { order: [S(5), S(6)], voters: [M(5), M(6)], former: [FORMER] } }), true],
-    ['two voters more', joint({ next: { order: [S(5)], voters: [M(5), M(6), M(7), M(8), M(9)], former: [] } }), false],
-    [
-      'one voter replaced by another',
-      joint({ next: { order: [S(5)], voters: [M(5), M(6), M(8)], former: [] } }),
-      false,
-    ],
-    [
-      'a master that is not among the next servers',
-      joint({ next: { order: [S(6)], voters: [M(5), M(6), M(7)], former: [] } }),
-      false,
-    ],
-    ['no next voters', joint({ voters: [M(5)], next: { order: [S(5)], voters: [], former: [] } }), false],
+    ['two voters more', joint(next([5], [5, 6, 7, 8, 9])), false],
+    ['one voter replaced by another', joint(next([5], [5, 6, 8])), false],
+    ['a master that is not among the next servers', joint(next([6], [5, 6, 7])), false],
+    ['no next voters', joint({ voters: [M(5)], ...next([5], []) }), false],
     ['a duplicate voter', joint({ voters: [M(5), M(5), M(6)] }), false],
   ];
   for (const [what, groupState, isRight] of rows) {
@@ -98,7 +93,7 @@ describe('a group state from a non-member', () => {
 
 describe('a candidate that learns of other voters', () => {
   const learning = (epoch: number): Lab => {
-    const lab = Lab.healthy({ self: 5, settings: { quorum: null } }).ask({ kind: 'order', order: [S(5), S(7), S(6)] });
+    const lab = Lab.healthy({ self: 5, settings: { quorum: null } }).askOrder(5, 7, 6);
     expect(lab.leadership).to.equal('campaigning');
     const former = [6, 7].map((n) => ({ ...FORMER, monitor: M(n), server: S(n) }));
     return lab.learn(6, groupStateOf({ epoch: E(epoch), version: 5, voters: [M(5)], former }));
@@ -111,7 +106,7 @@ describe('a candidate that learns of other voters', () => {
   it('asks those voters, in a new epoch', () => {
     const lab = learning(1);
     expect(lab.leadership).to.equal('idle');
-    lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] }).pass(1);
+    lab.askOrder(5, 7, 6).pass(1);
     expect(lab.state.leadership).to.include({ epoch: 3 });
     expect(lab.emitted()).to.include('leaderElected');
   });
@@ -152,10 +147,8 @@ describe('a leader that changes the members', () => {
       for (const n of [6, 7]) lab.hear(n, heartbeatOf({ promised: epoch, version }));
       lab.hear(6, { kind: 'written', epoch, version: 2, isStored: false, promised: epoch });
     }
-    expect(lab.sent('write').map(({ groupState }) => groupState.next?.voters.length ?? null)).to.include.members([
-      2,
-      null,
-    ]);
+    const nextVoters = lab.sent('write').map(({ groupState }) => groupState.next?.voters.length ?? null);
+    expect(nextVoters).to.include.members([2, null]);
     expect(lab.state.record.groupState).to.deep.include({ version: 3, voters: [M(5), M(6), M(7)], next: null });
     expect(lab.answer()).to.include({ code: 'E_NO_QUORUM' });
   });
@@ -168,21 +161,18 @@ describe('a voter that promised a lease', () => {
       .hear(5, heartbeatOf({ lease: { lengthMs: 1000 } }));
 
   it('stores a change to the voter set under which it promised', () => {
-    const lab = promised().hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
+    const lab = promised().hearWrite(5, joint());
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
   it('stores a change to any other voter set only after the promise has expired', () => {
-    const later = joint({
-      version: 4,
-      voters: [M(5), M(6), M(7), M(8)],
-      next: { order: [S(5)], voters: [M(5), M(6), M(7), M(8), M(9)], former: [] },
-    });
+    const next = { order: [S(5)], voters: [5, 6, 7, 8, 9].map(M), former: [] };
+    const later = joint({ version: 4, voters: [5, 6, 7, 8].map(M), next });
     const lab = promised();
     expect(isBoundByFormerVoters(lab.state, later)).to.equal(true);
-    lab.hear(5, { kind: 'write', epoch: E(1), groupState: later });
+    lab.hearWrite(5, later);
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
-    lab.pass(1100).hear(5, { kind: 'write', epoch: E(1), groupState: later });
+    lab.pass(1100).hearWrite(5, later);
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
@@ -192,15 +182,15 @@ describe('a voter that promised a lease', () => {
     lab.pass(300).hear(5, heartbeatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
     expect(lab.state.lease.given?.groupState.version).to.equal(3);
     const second = joint({ version: 4, voters: four, next: { order: [S(5)], voters: five, former: [] } });
-    lab.hear(5, { kind: 'write', epoch: E(1), groupState: second });
+    lab.hearWrite(5, second);
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
-    lab.pass(710).hear(5, { kind: 'write', epoch: E(1), groupState: second });
+    lab.pass(710).hearWrite(5, second);
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
   it('stores no change of voters while a lease from before its restart may still run', () => {
     const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 1000 }), settings: { lease } });
-    lab.hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
+    lab.hearWrite(5, joint());
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
   });
 });
@@ -240,10 +230,10 @@ describe('a removed host', () => {
   });
 
   it('is ignored by the others, but gets the group state from them', () => {
-    const lab = Lab.healthy({ record: recordOf({ groupState: without7() }) }).feed({ kind: 'linked', peer: M(7) });
+    const lab = Lab.healthy({ record: recordOf({ groupState: without7() }) }).link(7);
     lab.take();
     lab.hear(7, heartbeatOf({ promised: E(500), leads: E(500) }));
-    lab.hear(7, { kind: 'write', epoch: E(2), groupState: groupStateOf({ epoch: E(2), version: 9 }) });
+    lab.hearWrite(7, groupStateOf({ epoch: E(2), version: 9 }));
     lab.learn(7, groupStateOf({ version: 2 }));
     expect(lab.state.record.groupState).to.deep.equal(without7());
     expect(lab.sent('groupState')).to.deep.equal([{ kind: 'groupState', groupState: without7() }]);
@@ -254,14 +244,12 @@ describe('a removed host', () => {
 /** Monitor 6 asks for votes while a voter is being added. */
 function electing(): Lab {
   const lab = new Lab({ self: 6, record: recordOf({ groupState: joint() }), settings: { quorum: null } });
-  for (const n of [5, 7, 8]) {
-    lab.feed({ kind: 'linked', peer: M(n) });
-    lab.hear(n, heartbeatOf({ version: { epoch: E(1), version: 2 } }));
-  }
+  const heartbeat = heartbeatOf({ version: { epoch: E(1), version: 2 } });
+  for (const n of [5, 7, 8]) lab.link(n).hear(n, heartbeat);
   lab.seeAll();
   for (let waitedMs = 0; waitedMs < 2000 && lab.leadership !== 'campaigning'; waitedMs += 50) {
     lab.pass(50).answerProbes();
-    for (const n of [5, 7, 8]) lab.hear(n, heartbeatOf({ version: { epoch: E(1), version: 2 } }));
+    for (const n of [5, 7, 8]) lab.hear(n, heartbeat);
   }
   expect(lab.leadership).to.equal('campaigning');
   return lab;

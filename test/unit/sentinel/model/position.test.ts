@@ -4,6 +4,7 @@ import { MAX_ANCESTORS } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 const forked = at(150, 'h1', { lineage: 'h0', forkOffset: 100 });
+const sibling = (offset: number, forkOffset: number) => at(offset, 'h2', { lineage: 'h0', forkOffset });
 const twice = at(250, 'h2', { lineage: 'h1', forkOffset: 200 }, { lineage: 'h0', forkOffset: 100 });
 
 describe('position', () => {
@@ -15,18 +16,8 @@ describe('position', () => {
     ['a reference that forked after the position', forked, at(90), 90],
     ['a reference that forked at the position', forked, at(100), 100],
     ['a reference that forked before the position', forked, at(101), null],
-    [
-      "a different fork from the reference's, made earlier",
-      forked,
-      at(95, 'h2', { lineage: 'h0', forkOffset: 90 }),
-      90,
-    ],
-    [
-      "a different fork from the reference's, made later",
-      forked,
-      at(120, 'h2', { lineage: 'h0', forkOffset: 110 }),
-      null,
-    ],
+    ["a different fork from the reference's, made earlier", forked, sibling(95, 90), 90],
+    ["a different fork from the reference's, made later", forked, sibling(120, 110), null],
     ['a chain of forks: up to the first', at(120), twice, 100],
     ['a reference that forked twice after the position', twice, at(90), 90],
     ['a reference that forked twice, first before the position', twice, at(101), null],

@@ -9,6 +9,9 @@ const MASTER = reportOf('master', { position: at(2000, 'h1', { lineage: 'h0', fo
 const returned = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport =>
   reportOf('master', { position, isFenced: true, ...change });
 
+/** It has 17 bytes that the master lacks. */
+const DIVERGED = returned(at(1017));
+
 /** Monitor `self` sees server 6 come back. If it is the local monitor of that server, it has fenced it. */
 function afterReturn(report: ServerReport, self = 6): Lab {
   const lab = Lab.healthy({ self, settings: LEASE });
@@ -19,18 +22,13 @@ function afterReturn(report: ServerReport, self = 6): Lab {
   return lab.passHealthy(1200);
 }
 
-const ended = (result: Extract<Input, { kind: 'performed' }>['result']): Input => ({
-  kind: 'performed',
-  action: 'saveDivergedWrites',
-  server: S(6),
-  result,
-});
 const DONE = { isDone: true, position: null, text: '17 bytes' } as const;
 const FULL = { isDone: false, reason: 'the disk is full' } as const;
+const DISCARDED: Input = { kind: 'divergedWritesDiscarded', server: S(6) };
 
 describe('saving the diverged writes of a returning server', () => {
   it('the local monitor saves the writes that only this server has, and then makes it follow the master', () => {
-    const lab = afterReturn(returned(at(1017)));
+    const lab = afterReturn(DIVERGED);
     const [wanted] = lab.wanted('saveDivergedWrites');
     expect(wanted).to.deep.equal({
       kind: 'saveDivergedWrites',
@@ -40,7 +38,7 @@ describe('saving the diverged writes of a returning server', () => {
     });
     expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
     expect(lab.wanted('follow')).to.deep.equal([]);
-    lab.feed(ended(DONE)).passHealthy(60);
+    lab.performed('saveDivergedWrites', 6, DONE).passHealthy(60);
     expect(lab.emitted()).to.include('divergedWritesSaved');
     expect(lab.wanted('follow')).to.deep.equal([
       { kind: 'follow', server: S(6), master: S(5), keepsClients: false, mayDiscard: true },
@@ -104,7 +102,7 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   for (const [what, report] of [
-    ['a fenced server', returned(at(1017))],
+    ['a fenced server', DIVERGED],
     ['a replica', strayed(at(1017))],
   ] as const) {
     it(`the master’s local monitor saves the diverged writes of ${what} only when its local monitor stays absent`, () => {
@@ -113,11 +111,7 @@ describe('saving the diverged writes of a returning server', () => {
       const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = report): void => {
         for (let passedMs = 0; passedMs < ms; passedMs += 50) {
           lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
-          lab
-            .hear(7, { ...heartbeatOf(lab) })
-            .see(5, MASTER)
-            .see(6, seen)
-            .pass(50);
+          lab.hear(7, heartbeatOf(lab)).see(5, MASTER).see(6, seen).pass(50);
         }
       };
       passWithoutLocalMonitor(200);
@@ -133,13 +127,8 @@ describe('saving the diverged writes of a returning server', () => {
     it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an unfenced server has its diverged writes saved'}, if it seems to have no writes of its own`, () => {
       const lab = afterReturn(returned(at(900)), 5);
       lab.lose(6);
-      for (let n = 0; n < 20; n++) {
-        lab
-          .hear(7, heartbeatOf(lab))
-          .see(5, MASTER)
-          .see(6, returned(at(900), { isFenced }))
-          .pass(50);
-      }
+      const report = returned(at(900), { isFenced });
+      for (let n = 0; n < 20; n++) lab.hear(7, heartbeatOf(lab)).see(5, MASTER).see(6, report).pass(50);
       expect(lab.wanted('follow')).to.have.length(isFenced ? 1 : 0);
       expect(lab.wanted('saveDivergedWrites')).to.have.length(isFenced ? 0 : 1);
     });
@@ -147,43 +136,34 @@ describe('saving the diverged writes of a returning server', () => {
 
   it('the server follows immediately when leases are disabled', () => {
     const lab = Lab.healthy({ self: 6, settings: { lease: null } }).see(5, MASTER);
-    lab.see(6, returned(at(1017))).passHealthy(1200);
+    lab.see(6, DIVERGED).passHealthy(1200);
     expect(lab.wanted('follow')).to.have.length(1);
     expect(lab.wanted('saveDivergedWrites')).to.deep.equal([]);
   });
 
   it('a failure is reported once and shown in the status, and the copy is repeated after ten seconds', () => {
-    const lab = afterReturn(returned(at(1017)))
-      .feed(ended(FULL))
-      .passHealthy(9000);
+    const lab = afterReturn(DIVERGED).performed('saveDivergedWrites', 6, FULL).passHealthy(9000);
     expect(lab.status(6)).to.equal('diverged writes not saved');
     expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost discard');
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.passHealthy(1100);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
-    lab.feed(ended(FULL));
+    lab.performed('saveDivergedWrites', 6, FULL);
     expect(lab.emitted().filter((name) => name === 'divergedWritesNotSaved')).to.have.length(1);
-    lab.passHealthy(10_100).feed(ended(DONE)).passHealthy(100);
+    lab.passHealthy(10_100).performed('saveDivergedWrites', 6, DONE).passHealthy(100);
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
   it('the server follows when its diverged writes are discarded, which is possible only after a failure', () => {
-    const lab = afterReturn(returned(at(1017)))
-      .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
-      .passHealthy(500);
+    const lab = afterReturn(DIVERGED).feed(DISCARDED).passHealthy(500);
     expect(lab.wanted('follow')).to.deep.equal([]);
-    lab
-      .feed(ended(FULL))
-      .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
-      .passHealthy(100);
+    lab.performed('saveDivergedWrites', 6, FULL).feed(DISCARDED).passHealthy(100);
     expect(lab.emitted()).to.include('divergedWritesDiscarded');
     expect(lab.wanted('follow')).to.have.length(1);
   });
 
   it('the diverged writes are saved again when the server has been restarted', () => {
-    const lab = afterReturn(returned(at(1017)))
-      .feed(ended(FULL))
-      .feed({ kind: 'divergedWritesDiscarded', server: S(6) });
+    const lab = afterReturn(DIVERGED).performed('saveDivergedWrites', 6, FULL).feed(DISCARDED);
     lab.see(6, returned(at(1018), { instance: 'i2' })).passHealthy(100);
     lab.performed('fence', 6);
     lab.passHealthy(5300);
@@ -191,7 +171,7 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('the status shows the progress, and the peers learn of it', () => {
-    const lab = afterReturn(returned(at(1017)));
+    const lab = afterReturn(DIVERGED);
     expect(lab.status(6)).to.equal('saving diverged writes');
     lab.take();
     lab.feed({ kind: 'saveProgress', server: S(6), percent: 43 });
@@ -201,14 +181,14 @@ describe('saving the diverged writes of a returning server', () => {
   });
 
   it('a failure is forgotten when the server follows the master', () => {
-    const lab = afterReturn(returned(at(1017))).feed(ended(FULL));
+    const lab = afterReturn(DIVERGED).performed('saveDivergedWrites', 6, FULL);
     lab.see(6, reportOf('replica')).passHealthy(50);
     expect(lab.state.divergences.size).to.equal(0);
     expect(lab.status(6)).to.equal('ok');
   });
 
   it('a failure is forgotten when another monitor repointed the server while this one was suspended', () => {
-    const lab = afterReturn(returned(at(1017))).feed(ended(FULL));
+    const lab = afterReturn(DIVERGED).performed('saveDivergedWrites', 6, FULL);
     lab.feed({ kind: 'probed', server: S(6), result: reportOf('replica') }, 5000);
     lab.meet().see(5, MASTER).see(6, reportOf('replica')).passHealthy(600);
     expect(lab.state.corrections.size).to.equal(0);

@@ -1,14 +1,12 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
-import type { ServerReport } from '../../../../sentinel/model/report.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 import { inSwitchover } from '../../../kit/worlds/leadership-lab.js';
 
-const misdirected: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
+const MISDIRECTED = reportOf('replica', { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } });
 
 /** Replica 6 follows a non-member. */
-function stray(self: number, change: Partial<ServerReport> = misdirected): Lab {
-  const lab = Lab.healthy({ self });
-  lab.see(6, reportOf('replica', change));
+function stray(self: number): Lab {
+  const lab = Lab.healthy({ self }).see(6, MISDIRECTED);
   lab.take();
   return lab;
 }
@@ -26,8 +24,8 @@ describe('reconciling servers', () => {
     const lab = inSwitchover('leading');
     const { epoch = E(0), version = 0 } = lab.state.record.groupState ?? {};
     const old = { version: { epoch, version }, promised: epoch, master: S(6) };
-    for (const n of [6, 7]) lab.feed({ kind: 'unlinked', peer: M(n), isClosed: false });
-    lab.see(7, reportOf('replica', misdirected)).take();
+    for (const n of [6, 7]) lab.cut(n);
+    lab.see(7, MISDIRECTED).take();
     for (let n = 0; n < 40; n++) lab.pass(50).meet(old, old).answerProbes();
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.meet({ ...old, ...lab.echo() }, old);
@@ -49,11 +47,7 @@ describe('reconciling servers', () => {
     const lab = stray(5);
     lab.lose(6);
     for (let n = 0; n < 20; n++) {
-      lab
-        .hear(7, { ...beat(), ...lab.echo(), views: [] })
-        .see(5, reportOf('master'))
-        .see(6, reportOf('replica', misdirected))
-        .pass(50);
+      lab.hear(7, echoing(lab)).see(5, reportOf('master')).see(6, MISDIRECTED).pass(50);
     }
     expect(lab.wanted('follow')).to.have.length(1);
   });
@@ -73,9 +67,7 @@ describe('reconciling servers', () => {
   });
 
   it('repoints no more replicas at a time than may sync from the master', () => {
-    const self = 5;
-    const settings = { parallelSyncs: 1 };
-    const lab = Lab.healthy({ self, settings, record: recordOf({ promised: E(1) }) });
+    const lab = Lab.healthy({ self: 5, settings: { parallelSyncs: 1 } });
     lab.lose(6).lose(7);
     lab.state.peers.set(M(7), { ...peerOf(lab), heardAtMs: lab.now });
     for (let n = 0; n < 30; n++) {
@@ -84,9 +76,9 @@ describe('reconciling servers', () => {
         isLinked: true,
         heardAtMs: lab.now,
         heartbeatAtMs: lab.now,
-        heartbeat: { ...beat(), ...lab.echo(), views: [] },
+        heartbeat: echoing(lab),
       });
-      for (const server of [6, 7]) lab.see(server, reportOf('replica', misdirected));
+      for (const server of [6, 7]) lab.see(server, MISDIRECTED);
       lab.see(5, reportOf('master')).pass(50);
     }
     const repointed = lab.wanted('follow').map(({ server }) => server);
@@ -95,13 +87,13 @@ describe('reconciling servers', () => {
 
   it('waits while a change is in progress, and without a quorum', () => {
     const changing = new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(7) }) }) });
-    changing.meet().see(6, reportOf('replica', misdirected));
+    changing.meet().see(6, MISDIRECTED);
     const alone = stray(6).lose(5).lose(7).pass(3000);
     for (const lab of [changing, alone]) expect(lab.wanted('follow')).to.have.length(0);
   });
 
   it('continues when the disk of this monitor has failed, but not when it has lost its persistent state', () => {
-    const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passHealthy(900);
+    const mute = stray(6).failDisk('EIO').passHealthy(900);
     expect(mute.wanted('follow')).to.have.length(1);
     const forgetful = stray(6).lose(5);
     const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, durableEpoch: E(2) }];
@@ -115,8 +107,9 @@ describe('reconciling servers', () => {
   });
 });
 
-function beat() {
-  return heartbeatOf({ views: [viewOf(S(5))] });
+/** The heartbeat of a peer that has received all of this monitor's, and sees no server. */
+function echoing(lab: Lab) {
+  return heartbeatOf({ ...lab.echo(), views: [] });
 }
 
 function peerOf(lab: Lab) {

@@ -6,6 +6,7 @@ import { Lab, M, S, recordOf, reportOf, groupStateOf, viewsWith } from '../../..
 
 const FAULTY = { kind: 'faulty', fault: 'unhealthy', detail: 'status 503' } as const;
 const noGroupState = recordOf({ groupState: null, votedFor: null });
+const diskFailed = (reason: string) => ({ muted: { kind: 'diskFailed', reason } }) as const;
 const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null }, { version: null });
 
 describe('the notes below the table', () => {
@@ -62,7 +63,7 @@ describe('the notes below the table', () => {
     ],
     [
       'a monitor that cannot write',
-      () => Lab.healthy().meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {}),
+      () => Lab.healthy().meet(diskFailed('ENOSPC'), {}),
       ['Monitor 10.0.0.5:26379 cannot vote: ENOSPC.'],
     ],
     [
@@ -72,11 +73,7 @@ describe('the notes below the table', () => {
     ],
     [
       'two monitors that cannot write, and therefore no quorum',
-      () =>
-        Lab.healthy().meet(
-          { muted: { kind: 'diskFailed', reason: 'A' } },
-          { muted: { kind: 'diskFailed', reason: 'B' } },
-        ),
+      () => Lab.healthy().meet(diskFailed('A'), diskFailed('B')),
       ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'cannot vote: B.'],
     ],
     ['a missing master before the first group state', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
@@ -94,11 +91,7 @@ describe('the notes below the table', () => {
       ['Waiting for 10.0.0.6:6379.'],
     ],
     ['nothing, when the first group state can be written', () => start().seeAll(), []],
-    [
-      'a successor that is not master yet',
-      () => promoting(),
-      ['10.0.0.6:6379 is being promoted to replace 10.0.0.5:6379.'],
-    ],
+    ['a successor that is not master yet', promoting, ['10.0.0.6:6379 is being promoted to replace 10.0.0.5:6379.']],
     [
       'a server that cannot be supervised',
       () => Lab.healthy().see(7, { kind: 'faulty', fault: 'too-old', detail: 'version 2.4' }),

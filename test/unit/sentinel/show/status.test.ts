@@ -57,6 +57,7 @@ function replaced(): Lab {
 const TS_STARTS_MS = 150;
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const leased = (): Lab => Lab.healthy({ settings: { lease } });
 
 describe('the status of a server', () => {
   it("is the engine's own status instead of ok, on every monitor that hears from its local monitor", () => {
@@ -91,21 +92,16 @@ describe('the status of a server', () => {
     ['claims master', 7, () => Lab.healthy({ self: 7 }).see(7, reportOf('master', { isRestored: true }))],
     ['down (crash-loop)', 5, () => peersReport({ isDown: true, evidence: 'crash-loop' })],
     ['suspect (crash-loop)', 5, () => Lab.healthy().meet({ abandonment: 'crash-loop' })],
-    [
-      'refuses writes (unfence failed)',
-      5,
-      () => Lab.healthy({ settings: { lease } }).meet({ unfenceFailure: 'ENOSPC' }),
-    ],
+    ['refuses writes (unfence failed)', 5, () => leased().meet({ unfenceFailure: 'ENOSPC' })],
     ['refuses writes (fenced)', 5, () => peersReport({ role: 'master', evidence: 'fenced' })],
-    ['refuses writes (unfencing)', 5, () => Lab.healthy({ settings: { lease } }).meet({ isUnfencing: true })],
-    ['refuses writes (no lease)', 5, () => Lab.healthy({ settings: { lease } })],
+    ['refuses writes (unfencing)', 5, () => leased().meet({ isUnfencing: true })],
+    ['refuses writes (no lease)', 5, leased],
     [
       'refuses writes (loading)',
       5,
-      () =>
-        Lab.healthy({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
+      () => leased().meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
     ],
-    ['refuses writes (no permission)', 5, () => Lab.healthy({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
+    ['refuses writes (no permission)', 5, () => leased().meet({ obstacle: 'NOPERM' })],
     ['refuses writes (cannot save)', 5, () => peersReport({ role: 'master', refusal: 'cannot-save' })],
     ['refuses writes (locked)', 5, () => peersReport({ role: 'master', refusal: 'locked' })],
     ['refuses writes (stalled)', 5, () => peersReport({ role: 'master', refusal: 'stalled' })],
@@ -113,7 +109,7 @@ describe('the status of a server', () => {
     ['refuses writes (misconfigured)', 5, () => peersReport({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => peersReport({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
-    ['unfenceable', 5, () => Lab.healthy({ settings: { lease } }).lose(5)],
+    ['unfenceable', 5, () => leased().lose(5)],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
     [
       'sync lost',
@@ -122,9 +118,11 @@ describe('the status of a server', () => {
     ],
     ['failed', 5, replaced],
     ['takeover', 6, replaced],
-    ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-route'] as const).map(
-      (fault): [string, number, () => Lab] => [fault.replace('-', ' '), 7, () => faulty(fault)],
-    ),
+    ['unhealthy', 7, () => faulty('unhealthy')],
+    ['paused', 7, () => faulty('paused')],
+    ['maintenance', 7, () => faulty('maintenance')],
+    ['bad script', 7, () => faulty('bad-script')],
+    ['no route', 7, () => faulty('no-route')],
     ['no agent', 7, () => faulty('no-agent')],
     ['not ready', 7, () => faulty('not-ready')],
     ['other cluster', 7, () => faulty('other-cluster')],

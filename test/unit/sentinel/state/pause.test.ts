@@ -1,8 +1,9 @@
 import { expect } from 'chai';
 import { inspect } from '../../../../sentinel/index.js';
-import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
-import { World } from '../../../../tools/simulator/world/world.js';
+import { agreedMaster } from '../../../../tools/simulator/model/group-health.js';
+import type { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { formedWorld, restartMonitors } from '../../../kit/worlds/world-steps.js';
 
 const HOUR_MS = 3_600_000;
 const HOSTS = [5, 6, 7];
@@ -54,7 +55,7 @@ describe('a pause of automatic failovers', () => {
   it('continues after a restart of all monitors', () => {
     const world = paused();
     world.run(21_000);
-    restartAll(world);
+    restartMonitors(world, ...HOSTS);
     world.killServer(5);
     expect(untilFailover(world)).to.be.within(9000, 10_500);
   });
@@ -62,7 +63,7 @@ describe('a pause of automatic failovers', () => {
   it('does not start over when all monitors restart', () => {
     const world = paused();
     world.run(31_000);
-    restartAll(world);
+    restartMonitors(world, ...HOSTS);
     expect(pausedOn(world)).to.deep.equal([]);
   });
 
@@ -75,9 +76,8 @@ describe('a pause of automatic failovers', () => {
   });
 
   it('makes a voter refuse a failover, unless an operator has asked for it', () => {
-    const lab = Lab.healthy({ self: 5, record: recordOf({ groupState: groupStateOf({ pause }) }) }).see(5, {
-      kind: 'refused',
-    });
+    const lab = Lab.healthy({ self: 5, record: recordOf({ groupState: groupStateOf({ pause }) }) });
+    lab.see(5, { kind: 'refused' });
     const request = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
     lab.hear(7, request).hear(7, { ...request, isRequested: true });
     expect(lab.sent('vote').map(({ refusal }) => refusal?.kind)).to.deep.equal(['failoversPaused', undefined]);
@@ -85,8 +85,7 @@ describe('a pause of automatic failovers', () => {
 });
 
 function paused(before?: (world: World) => void): World {
-  const world = new World();
-  world.runUntil('a healthy group', () => isHealthy(world));
+  const world = formedWorld();
   before?.(world);
   world.request(5, 'pause', { kind: 'pause', pause });
   world.run(100);
@@ -95,11 +94,6 @@ function paused(before?: (world: World) => void): World {
 
 function untilFailover(world: World): number {
   return world.runUntil('a failover', () => agreedMaster(world) === S(6), 40_000);
-}
-
-function restartAll(world: World): void {
-  for (const n of HOSTS) world.kill(n);
-  for (const n of HOSTS) world.start(n);
 }
 
 function pausedOn(world: World): readonly number[] {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { claimRunDirectory } from '../../../../tools/local-hosts/run-directory.js';
 import { AppError } from '../../../../src/platform/errors.js';
-import { useTempDirectory } from '../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 describe('run directory', () => {
   const owner = { name: 'demo', pid: process.pid };

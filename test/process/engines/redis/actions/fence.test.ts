@@ -1,22 +1,15 @@
 import { expect } from 'chai';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshRedis, freshReplica } from '../../../../kit/servers/redis-server.js';
-import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
-import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
+import { bulk, masterReplies } from '../../../../kit/servers/redis-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import { closeAll } from '../redis-bed.js';
+import { closeAll, attachStub } from '../redis-bed.js';
 
 const LIMITS = { timeoutMs: TIMEOUT_MS };
 
 describe('the fence of Redis', () => {
-  const stubs = new Set<TcpStub>();
-
-  afterEach(async () => {
-    await closeAll();
-    await Promise.all([...stubs].map((stub) => stub.close()));
-    stubs.clear();
-  });
+  afterEach(closeAll);
 
   it('refuses every kind of write, serves every kind of read, and can be removed', async () => {
     const server = await freshRedis();
@@ -98,7 +91,7 @@ describe('the fence of Redis', () => {
     const replica = await freshReplica(master);
     expect(await attach(replica.id).fence(LIMITS)).to.deep.include({ isDone: true, warning: null });
     await master.cli('SET', 'key', 'x');
-    await waitFor('the replica gets what its master writes', async () => (await replica.cli('GET', 'key')) === 'x');
+    await replica.waitForValue('key', 'x');
     expect(await replica.cli('CONFIG', 'GET', 'min-replicas-to-write')).to.include('1000000');
   });
 
@@ -124,16 +117,12 @@ describe('the fence of Redis', () => {
     await script;
   });
 
-  const startStub = async (changes: Readonly<Record<string, string>>) => {
+  const startStub = (changes: Readonly<Record<string, string>>) => {
     const replies = masterReplies({ 'CONFIG GET min-replicas-*': limitsReply(1_000_000, 10), ...changes });
-    const stub = await startRedisStub({
-      replies: (command) => {
-        if (command.startsWith('PERSIST')) return changes['PERSIST'] ?? '-NOREPLICAS no\r\n';
-        return replies(command);
-      },
+    return attachStub((command) => {
+      if (command.startsWith('PERSIST')) return changes['PERSIST'] ?? '-NOREPLICAS no\r\n';
+      return replies(command);
     });
-    stubs.add(stub);
-    return attach(stub.id);
   };
 
   const refusals: readonly [string, Readonly<Record<string, string>>, string][] = [
@@ -175,15 +164,11 @@ describe('the fence of Redis', () => {
   it('is unknown if the settings are forbidden; then the monitor does not retry', async () => {
     let asked = 0;
     const replies = masterReplies({});
-    const stub = await startRedisStub({
-      replies: (command) => {
-        if (command !== 'CONFIG GET min-replicas-*') return replies(command);
-        asked += 1;
-        return '-NOPERM no\r\n';
-      },
+    const quorate = await attachStub((command) => {
+      if (command !== 'CONFIG GET min-replicas-*') return replies(command);
+      asked += 1;
+      return '-NOPERM no\r\n';
     });
-    stubs.add(stub);
-    const quorate = attach(stub.id);
     for (let looks = 0; looks < 3; looks += 1) {
       expect(answered(await quorate.probe(TIMEOUT_MS)).isFenced).to.equal(null);
     }
@@ -191,12 +176,7 @@ describe('the fence of Redis', () => {
   });
 });
 
-function limitsReply(min_replicas_to_write: number, min_replicas_max_lag: number): string {
-  const words = [
-    'min-replicas-to-write',
-    String(min_replicas_to_write),
-    'min-replicas-max-lag',
-    String(min_replicas_max_lag),
-  ];
+function limitsReply(toWrite: number, maxLag: number): string {
+  const words = ['min-replicas-to-write', String(toWrite), 'min-replicas-max-lag', String(maxLag)];
   return `*4\r\n${words.map(bulk).join('')}`;
 }

@@ -1,17 +1,15 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { EngineServer, PasswordChange } from '../../../../../src/engines/contract/engine.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 import { freshRedis } from '../../../../kit/servers/redis-server.js';
 import { closeAll } from '../redis-bed.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('a change of the password on a Redis server', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'quorate-acl-'));
+  const at = useTempDirectory();
   afterEach(closeAll);
-  after(() => rmSync(dir, { recursive: true }));
 
   async function start(args: readonly string[]) {
     const redis = await freshRedis(...args);
@@ -24,12 +22,8 @@ describe('a change of the password on a Redis server', () => {
   }
 
   it("is saved in an ACL file, and keeps the user's other passwords and another user's masterauth", async () => {
-    writeFileSync(join(dir, 'users.acl'), 'user quorate on >old >other ~* &* +@all\n');
-    const { redis, server } = await start([
-      `aclfile ${join(dir, 'users.acl')}`,
-      'masteruser replica',
-      'masterauth old',
-    ]);
+    writeFileSync(at('users.acl'), 'user quorate on >old >other ~* &* +@all\n');
+    const { redis, server } = await start([`aclfile ${at('users.acl')}`, 'masteruser replica', 'masterauth old']);
     for (const step of ['check', 'add', 'add', 'prefer', 'verify', 'finish', 'finish'] as const)
       done(await take(server, step));
     await redis.restart();

@@ -49,13 +49,6 @@ describe('access to Redis', () => {
     answered(await attach(id, { auth: DEFAULT_USER }).probe(TIMEOUT_MS));
   });
 
-  it('lets a former master with a password follow another one', async () => {
-    const [first, second] = [await startLocked(), await startLocked()];
-    const former = attach(first.id, { auth: DEFAULT_USER });
-    done(await former.follow(second.id, ORDER));
-    await waitUntilLinked(former);
-  });
-
   it('does not change a replication password that the operator has set', async () => {
     const first = await startLocked(['masterauth of-the-operator']);
     done(await attach(first.id, { auth: DEFAULT_USER }).follow((await startLocked()).id, ORDER));

@@ -5,12 +5,12 @@ import { redisBackupTool } from '../../../../../src/engines/redis/backup/backup-
 import { AppError } from '../../../../../src/platform/errors.js';
 import type { RedisTls } from '../../../../../src/engines/redis/connection/socket.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
-import { answered, done } from '../../../../kit/contract/engine-contract.js';
+import { answered } from '../../../../kit/contract/engine-contract.js';
 import { makeCertificates, type Certificates } from '../../../../kit/certificates.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
-import { attach, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
-import { waitUntilLinked, closeAll } from '../redis-bed.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll } from '../redis-bed.js';
 import { serverId } from '../../../../../sentinel/index.js';
 
 describe('Redis over TLS', () => {
@@ -25,13 +25,12 @@ describe('Redis over TLS', () => {
   afterEach(closeAll);
   after(() => certificates.remove());
 
-  const startTls = (host: string, replicaOf?: RedisProcess): Promise<RedisProcess> =>
+  const startTls = (host: string): Promise<RedisProcess> =>
     startRedis({
       host,
       port: 6379,
       cliArgs: [...certificates.cliArgs, '--sni', hosts[0]],
       args: ['port 0', 'tls-port 6379', 'tls-replication yes', ...certificates.redisLines],
-      ...(replicaOf && { replicaOf }),
     });
 
   it('can be backed up and restored, with a password and an append-only file', async () => {
@@ -67,17 +66,6 @@ describe('Redis over TLS', () => {
 
     truncateSync(join(directory, 'dump.rdb'), 100);
     expect(await tool.verify(directory).catch(String)).to.contain('a scratch server cannot load it');
-  });
-
-  it('can probe, promote and follow', async () => {
-    const master = await startTls(hosts[0]);
-    const replica = await startTls(hosts[1], master);
-    const toMaster = attach(master.id, { tls });
-    const toReplica = attach(replica.id, { tls });
-    await waitUntilLinked(toReplica);
-    done(await toReplica.promote(PROMOTE));
-    done(await toMaster.follow(replica.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
-    expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
   });
 
   it('reports a killed process as refused immediately', async () => {

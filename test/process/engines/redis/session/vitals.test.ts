@@ -1,10 +1,9 @@
 import { expect } from 'chai';
 import { answered } from '../../../../kit/contract/engine-contract.js';
-import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
+import { bulk, masterReplies } from '../../../../kit/servers/redis-stub.js';
 import { freshRedis } from '../../../../kit/servers/redis-server.js';
-import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import { closeAll } from '../redis-bed.js';
+import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { closeAll, attachStub } from '../redis-bed.js';
 
 /** As in Redis 6.2: a replica answers PING normally, whatever the state of its disk. */
 const REPLICA_INFO = bulk(
@@ -21,12 +20,7 @@ const REPLICA_INFO = bulk(
 );
 
 describe('the disk of a Redis replica', () => {
-  let stub: TcpStub | undefined;
-
-  afterEach(async () => {
-    await closeAttached();
-    await stub?.close();
-  });
+  afterEach(closeAll);
 
   const failedSnapshot = { 'INFO persistence': bulk('aof_enabled:0\r\nrdb_last_bgsave_status:err\r\n') };
   const stops = { 'CONFIG GET stop-writes-on-bgsave-error': setting('stop-writes-on-bgsave-error', 'yes') };
@@ -58,24 +52,19 @@ describe('the disk of a Redis replica', () => {
   ];
   for (const [title, replies, refusal] of cases) {
     it(`${refusal === null ? 'would not keep' : 'would keep'} it from accepting writes as a master: ${title}`, async () => {
-      stub = await startRedisStub({ replies: masterReplies({ 'INFO replication': REPLICA_INFO, ...replies }) });
-      expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(refusal);
+      const stub = await attachStub(masterReplies({ 'INFO replication': REPLICA_INFO, ...replies }));
+      expect(answered(await stub.probe(TIMEOUT_MS)).refusal).to.equal(refusal);
     });
   }
 
   it('is not checked on a master: PING shows immediately when it can save again', async () => {
-    stub = await startRedisStub({ replies: masterReplies({ ...failedSnapshot, ...stops, ...saves }) });
-    expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(null);
+    const stub = await attachStub(masterReplies({ ...failedSnapshot, ...stops, ...saves }));
+    expect(answered(await stub.probe(TIMEOUT_MS)).refusal).to.equal(null);
   });
 });
 
 describe('the memory of a Redis master', () => {
-  let stub: TcpStub | undefined;
-
-  afterEach(async () => {
-    await closeAll();
-    await stub?.close();
-  });
+  afterEach(closeAll);
 
   for (const policy of ['noeviction', 'volatile-lru', 'allkeys-lru']) {
     it(`is full if no key may be evicted, as the next write shows: ${policy}`, async () => {
@@ -92,8 +81,8 @@ describe('the memory of a Redis master', () => {
     it(`is not full while keys can be evicted: ${policy}`, async () => {
       const memory = bulk(`used_memory:200\r\nmaxmemory:100\r\nmaxmemory_policy:${policy}\r\n`);
       const keyspace = bulk('db0:keys=20,expires=0,avg_ttl=0\r\ndb1:keys=3,expires=1,avg_ttl=9\r\n');
-      stub = await startRedisStub({ replies: masterReplies({ 'INFO memory': memory, 'INFO keyspace': keyspace }) });
-      expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(null);
+      const stub = await attachStub(masterReplies({ 'INFO memory': memory, 'INFO keyspace': keyspace }));
+      expect(answered(await stub.probe(TIMEOUT_MS)).refusal).to.equal(null);
     });
   }
 });

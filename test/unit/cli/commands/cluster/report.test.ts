@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { archiveOf } from '../../../../../src/cli/commands/cluster/report.js';
 import { runCommand } from '../../../../kit/run-command.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('an archive created by ts', () => {
   const at = useTempDirectory();

@@ -40,19 +40,10 @@ describe('the plan to spread masters', () => {
     });
   }
 
-  for (const [before, after] of [
-    [
-      [10, 0, 0],
-      [0, 5, 5],
-    ],
-    [
-      [10, 6, 0],
-      [0, 8, 8],
-    ],
-    [
-      [2, 10, 0],
-      [0, 10, 2],
-    ],
+  for (const { before, after } of [
+    { before: [10, 0, 0], after: [0, 5, 5] },
+    { before: [10, 6, 0], after: [0, 8, 8] },
+    { before: [2, 10, 0], after: [0, 10, 2] },
   ] as const) {
     it(`drains the first of ${before.join(', ')} to ${after.join(', ')}, and moves no other master`, () => {
       const groups = cluster(before);

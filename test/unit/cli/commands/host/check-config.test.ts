@@ -4,7 +4,7 @@ import type { HostView } from '../../../../../src/host/preflight/host-view.js';
 import { fakeHost, interfaceWith } from '../../../host/preflight/fake-host.js';
 import { makeExpired } from '../../../../kit/certificates.js';
 import { ts } from '../../ts-bed.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 const ADDRESSES = `virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]`;
 

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ts } from '../../ts-bed.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 /** A file as redis-sentinel 7.0 rewrites it. */
 const SENTINEL_CONF = `port 26379

@@ -17,7 +17,7 @@ import { serverId } from '../../../../../sentinel/index.js';
 import { startHttpBed } from '../../../../kit/monitor/http-bed.js';
 import { sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../../ts-bed.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 /** Stand-ins for keepalived: the first accepts every file, and the second rejects it. */
 const CONTENT = '#!/bin/sh\nexit 0\n';
@@ -82,25 +82,20 @@ groups:
   it('prints the file of every host, in the order of the servers', async () => {
     const { exitCode, stdout } = await print();
     expect(exitCode).to.equal(0);
-    expect([...stdout.matchAll(/^# keepalived.conf of (\S+), generated/gm)].map((match) => match[1])).to.deep.equal([
-      '10.0.0.6',
-      '10.0.0.5',
-      '10.0.0.7',
-    ]);
+    const hosts = [...stdout.matchAll(/^# keepalived.conf of (\S+), generated/gm)].map((match) => match[1]);
+    expect(hosts).to.deep.equal(['10.0.0.6', '10.0.0.5', '10.0.0.7']);
   });
 
   it('prints the file of one host, with its groups, its priority and its peers', async () => {
     const { exitCode, stdout } = await print(['--host', '10.0.0.5']);
     expect(exitCode).to.equal(0);
     expect(validate(parse({ text: stdout }))).to.deep.equal([]);
-    const [telemetry, events] = findBlocks(parse({ text: stdout }), 'vrrp_instance');
+    const [telemetry, events] = groupsIn(stdout);
     if (telemetry === undefined || events === undefined) throw new Error('an instance is missing');
     expect(getField(telemetry, 'vrrp_instance', 'priority')).to.equal(101);
     expect(getField(telemetry, 'vrrp_instance', 'virtual_router_id')).to.equal(51);
-    expect(getField(telemetry, 'vrrp_instance', 'unicast_peer')?.map(({ address }) => address)).to.deep.equal([
-      '10.0.0.6',
-      '10.0.0.7',
-    ]);
+    const peers = getField(telemetry, 'vrrp_instance', 'unicast_peer');
+    expect(peers?.map(({ address }) => address)).to.deep.equal(['10.0.0.6', '10.0.0.7']);
     expect(getField(events, 'vrrp_instance', 'interface')).to.equal('eth1');
     expect(stdout).to.include('file /run/quorate/telemetry.hold').and.include('file /run/quorate/events.hold');
   });
@@ -111,18 +106,17 @@ groups:
     expect(stdout).to.include('vrrp_instance events');
   });
 
-  const WRONG: readonly (readonly [words: readonly string[], code: number, says: string])[] = [
-    [['--group', 'nothing'], 64, 'group nothing does not use keepalived for its addresses [E_UNKNOWN_GROUP]'],
-    [['--host', '10.0.0.9'], 64, 'The hosts are: 10.0.0.6, 10.0.0.5, 10.0.0.7.'],
-    [['--reload'], 64, '--reload requires --write'],
-    [['--write', '--group', 'events'], 64, '--write cannot be used with --group or --host'],
-    [['--write', '--host', '10.0.0.5'], 64, '--write cannot be used with --group or --host'],
-  ];
-  for (const [words, code, says] of WRONG) {
+  for (const [words, says] of [
+    [['--group', 'nothing'], 'group nothing does not use keepalived for its addresses [E_UNKNOWN_GROUP]'],
+    [['--host', '10.0.0.9'], 'The hosts are: 10.0.0.6, 10.0.0.5, 10.0.0.7.'],
+    [['--reload'], '--reload requires --write'],
+    [['--write', '--group', 'events'], '--write cannot be used with --group or --host'],
+    [['--write', '--host', '10.0.0.5'], '--write cannot be used with --group or --host'],
+  ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {
       const { exitCode, stdout, stderr } = await print(words);
       expect(stderr).to.include(says);
-      expect([exitCode, stdout]).to.deep.equal([code, '']);
+      expect([exitCode, stdout]).to.deep.equal([64, '']);
     });
   }
 

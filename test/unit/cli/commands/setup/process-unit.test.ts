@@ -5,7 +5,7 @@ import { DROP_IN, planProcessUnit } from '../../../../../src/cli/commands/setup/
 import { applySteps } from '../../../../../src/platform/files/steps.js';
 import { userNamed } from '../../../../../src/platform/users.js';
 import { readText } from '../../../../kit/source/source-tree.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('the drop-in for quorate-process', () => {
   const { uid, gid } = userNamed('nobody');

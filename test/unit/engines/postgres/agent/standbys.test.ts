@@ -1,64 +1,48 @@
 import { expect } from 'chai';
 import { StandbyTracker, syncNamesNow } from '../../../../../src/engines/postgres/agent/maintenance/standbys.js';
+import type { Facts } from '../../../../../src/engines/postgres/sql/facts.js';
 import { P, factsOf, sampleSite, settingsOf, standbyOf } from '../kit.js';
 
 const servers = [P(3), P(1), P(2)];
 const NAMES = 'ANY 1 ("10.0.0.2:5432", "10.0.0.3:5432")';
 const [WAIT, CONTINUE] = [{ acknowledgements: 1 }, { acknowledgements: 1, when_alone: 'continue' }];
+const SET = { sync_names: NAMES };
+
+/** The new value on server 1, with these keys under `postgres`. `inGroup` adds to what the agent knows of its group. */
+function namesWith(keys: Record<string, unknown>, facts: Partial<Facts>, history = {}, inGroup = {}): string {
+  const site = sampleSite({ settings: settingsOf(keys) });
+  const group = () => ({ servers, voters: [], master: null, ...inGroup });
+  return syncNamesNow({ site, group }, factsOf(facts), { isLongAlone: false, hasWaited: false, ...history });
+}
 
 describe('synchronous_standby_names', () => {
-  for (const [what, keys, facts, isLongAlone, names] of [
+  const cases: readonly (readonly [string, Record<string, unknown>, Partial<Facts>, boolean, string])[] = [
     ['is set on a standby, before any promotion', WAIT, { is_standby: true }, false, NAMES],
     ['is not set during the first clone', WAIT, { standbys: [standbyOf('quorate-copy')] }, false, ''],
     ['is set when a standby streams', WAIT, { standbys: [standbyOf(P(2))] }, false, NAMES],
-    ['is kept on a master configured to wait', WAIT, { sync_names: NAMES }, true, NAMES],
-    ['is kept on a master that may merely be partitioned', CONTINUE, { sync_names: NAMES }, false, NAMES],
-    [
-      'is cleared on a master that has long been alone and is allowed to continue',
-      CONTINUE,
-      { sync_names: NAMES },
-      true,
-      '',
-    ],
-    ['is cleared when synchronous replication is no longer configured', {}, { sync_names: NAMES }, false, ''],
+    ['is kept on a master configured to wait', WAIT, SET, true, NAMES],
+    ['is kept on a master that may merely be partitioned', CONTINUE, SET, false, NAMES],
+    ['is cleared on a master that has long been alone and is allowed to continue', CONTINUE, SET, true, ''],
+    ['is cleared when synchronous replication is no longer configured', {}, SET, false, ''],
     ['is kept if the operator set it', {}, { sync_names: 'barman' }, false, 'barman'],
-  ] as const) {
-    it(what, () => {
-      const site = sampleSite({ settings: settingsOf(keys) });
-      const group = () => ({ servers, voters: [], master: null });
-      const standbys = 'standbys' in facts ? [...facts.standbys] : [];
-      expect(
-        syncNamesNow({ site, group }, factsOf({ ...facts, standbys }), { isLongAlone, hasWaited: false }),
-      ).to.equal(names);
-    });
+  ];
+  for (const [what, keys, facts, isLongAlone, names] of cases) {
+    it(what, () => expect(namesWith(keys, facts, { isLongAlone })).to.equal(names));
   }
 
   it('is set again on a master that has waited before, unless it may continue alone', () => {
-    const group = () => ({ servers, voters: [], master: null });
-    const namesWith = (keys: typeof WAIT) =>
-      syncNamesNow({ site: sampleSite({ settings: settingsOf(keys) }), group }, factsOf({}), {
-        isLongAlone: true,
-        hasWaited: true,
-      });
-    expect([WAIT, CONTINUE].map(namesWith)).to.deep.equal([NAMES, '']);
+    const history = { isLongAlone: true, hasWaited: true };
+    expect([WAIT, CONTINUE].map((keys) => namesWith(keys, {}, history))).to.deep.equal([NAMES, '']);
   });
 
   it('is lowered on a master only if its monitor holds the lease', () => {
-    const site = sampleSite({ settings: settingsOf({}) });
-    const namesIf = (mayBeStale: boolean) => {
-      const policy = { acknowledgements: 0, mayBeStale, minHealthyReplicas: null, leaseMs: 1000 };
-      const group = () => ({ servers, voters: [], master: null, policy });
-      return syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), { isLongAlone: false, hasWaited: true });
-    };
-    expect([true, false].map(namesIf)).to.deep.equal([NAMES, '']);
+    const policy = { acknowledgements: 0, minHealthyReplicas: null, leaseMs: 1000 };
+    expect(namesWith({}, SET, { hasWaited: true }, { policy: { ...policy, mayBeStale: true } })).to.equal(NAMES);
+    expect(namesWith({}, SET, { hasWaited: true }, { policy: { ...policy, mayBeStale: false } })).to.equal('');
   });
 
   it('omits a server that is being removed', () => {
-    const site = sampleSite({ settings: settingsOf(WAIT) });
-    const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
-    expect(
-      syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), { isLongAlone: false, hasWaited: true }),
-    ).to.equal('ANY 1 ("10.0.0.2:5432")');
+    expect(namesWith(WAIT, SET, { hasWaited: true }, { leaving: P(3) })).to.equal('ANY 1 ("10.0.0.2:5432")');
   });
 });
 

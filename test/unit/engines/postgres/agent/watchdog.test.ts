@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { Watchdog, type WatchdogOptions } from '../../../../../src/engines/postgres/agent/maintenance/watchdog.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('the status flags of a PostgreSQL agent', () => {
   const at = useTempDirectory();

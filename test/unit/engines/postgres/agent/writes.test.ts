@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Writes, type WritesOptions } from '../../../../../src/engines/postgres/agent/server/writes.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('the fence in pg_hba.conf', () => {
   const at = useTempDirectory();

@@ -1,8 +1,5 @@
 import { expect } from 'chai';
 import { ReplyGuard } from '../../../../../src/engines/redis/connection/reply-guard.js';
-import { masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
-import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
-import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
 
 /** The number of bytes that reach the parser. */
 function admitted(commands: number, chunks: readonly string[]): number {
@@ -51,24 +48,5 @@ describe('the guard of Redis replies', () => {
   it('applies its limits to each reply, not to the connection', () => {
     const reply = `*2\r\n-ERR\r\n$100\r\n${'x'.repeat(100)}\r\n`;
     expect(admitted(5000, Array<string>(5000).fill(reply))).to.equal(5000 * reply.length);
-  });
-
-  describe('in the engine', () => {
-    let stub: TcpStub | undefined;
-
-    afterEach(async () => {
-      await closeAttached();
-      await stub?.close();
-    });
-
-    for (const [what, PING] of [
-      ['floods it', '+PONG\r\n'.repeat(100_000)],
-      ['announces gigabytes of arrays', '*30000000\r\n'.repeat(100)],
-    ]) {
-      it(`reports a server that ${what} as faulty`, async () => {
-        stub = await startRedisStub({ replies: masterReplies({ PING }) });
-        expect(await attach(stub.id).probe(TIMEOUT_MS)).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
-      });
-    }
   });
 });

@@ -5,7 +5,7 @@ import { serverId } from '../../../../../sentinel/index.js';
 import { createLimitsFile, formatLimits, parseLimits } from '../../../../../src/engines/redis/limits/limits-file.js';
 import { nodeFileSystem } from '../../../../../src/platform/files/file-system.js';
 import { listLog } from '../../../../kit/list-log.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 const SERVER = serverId('10.0.0.5:6379');
 const LIMITS = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };

@@ -4,7 +4,7 @@ import { createPriorityReader } from '../../../../../src/engines/redis/session/p
 import type { RedisReply } from '../../../../../src/engines/redis/connection/reply.js';
 
 describe('priority of a Redis master', () => {
-  const read = (replies: readonly RedisReply[], timesMs: readonly number[]) => {
+  const read = async (replies: readonly RedisReply[], timesMs: readonly number[]) => {
     let asked = 0;
     let nowMs = 0;
     const link: RedisLink = {
@@ -16,11 +16,12 @@ describe('priority of a Redis master', () => {
       ping: () => Promise.resolve(refused),
     };
     const reader = createPriorityReader(link, { nowMs: () => nowMs, after: () => () => undefined });
-    return timesMs.reduce<Promise<number[]>>(async (before, timeMs) => {
-      const priorities = await before;
+    const priorities: number[] = [];
+    for (const timeMs of timesMs) {
       nowMs = timeMs;
-      return [...priorities, await reader()];
-    }, Promise.resolve([]));
+      priorities.push(await reader());
+    }
+    return priorities;
   };
   const refused: RedisReply = { kind: 'error', code: 'NOPERM', text: 'NOPERM no' };
   const setting = (value: unknown): RedisReply => ({ kind: 'value', value });

@@ -98,16 +98,9 @@ describe('Redis session', () => {
 
   it('sends no command if this process was suspended since the action began, even before a timer detects it', async () => {
     const asked: string[] = [];
-    let pausedMs = 0;
-    const replies = masterReplies();
-    stub = await startRedisStub({
-      replies: (command) => {
-        asked.push(command);
-        if (command === 'INFO replication') pausedMs += TIMEOUT_MS;
-        return replies(command);
-      },
-    });
-    const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + pausedMs };
+    stub = await startRedisStub({ replies: recording(asked) });
+    const pausedMs = () => TIMEOUT_MS * asked.filter((command) => command === 'INFO replication').length;
+    const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + pausedMs() };
     const result = await attach(stub.id, { timers }).follow(serverId('10.0.0.9:6379'), {
       keepsClients: true,
       timeoutMs: TIMEOUT_MS,
@@ -118,17 +111,12 @@ describe('Redis session', () => {
   });
 
   it('does not close the connection of an action when a probe takes too long', async () => {
-    let answerRole: (() => void) | undefined;
+    const held: (() => void)[] = [];
     let isSlow = false;
     stub = await startRedisStub({
       replies: masterReplies(),
-      write: (socket, reply) => {
-        if (isSlow) answerRole ??= () => void (isSlow = false);
-        if (!isSlow) socket.write(reply);
-        else held.push(() => socket.write(reply));
-      },
+      write: (socket, reply) => void (isSlow ? held.push(() => socket.write(reply)) : socket.write(reply)),
     });
-    const held: (() => void)[] = [];
     const server = attach(stub.id);
     await server.probe(TIMEOUT_MS);
     isSlow = true;

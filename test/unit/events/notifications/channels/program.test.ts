@@ -5,7 +5,7 @@ import { problemText, messageOf } from '../../../../../src/events/notifications/
 import { createRunCommand } from '../../../../../src/platform/processes/run-command.js';
 import { systemTimers as timers } from '../../../../../src/platform/timers.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('a program that receives events', () => {
   const at = useTempDirectory();

@@ -3,7 +3,7 @@ import { keepalivedMoverOf } from '../../../../../src/host/virtual-address/keepa
 import { systemTimers } from '../../../../../src/platform/timers.js';
 import { listLog } from '../../../../kit/list-log.js';
 import { sampleHostFile, TELEMETRY } from '../../../../kit/monitor/sample-host-file.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('keepalivedMoverOf', () => {
   const at = useTempDirectory();

@@ -1,19 +1,12 @@
 import { expect } from 'chai';
 import { findBlocks, getField, parse } from 'keepalived-conf';
 import { keepalivedFiles } from '../../../../../src/host/virtual-address/keepalived/keepalived-files.js';
-import { loadText } from '../../../config/load-text.js';
+import { sampleHostFile } from '../../../../kit/monitor/sample-host-file.js';
 
 function filesOf(servers: readonly string[], address: string) {
-  const text = `monitor: { address: '${servers[0]}' }
-groups:
-  - name: telemetry
-    engine: redis
-    servers: [${servers.map((server) => `'${server}'`).join(', ')}]
-    virtual_addresses: [{ address: '${address}', interface: eth0 }]
-    address_mode: keepalived
-    keepalived: { virtual_router_id: 51 }
-`;
-  return keepalivedFiles(loadText(text));
+  const moved = { address_mode: 'keepalived', keepalived: { virtual_router_id: 51 } };
+  const group = { name: 'telemetry', servers, virtual_addresses: [{ address, interface: 'eth0' }], ...moved };
+  return keepalivedFiles(sampleHostFile([group], { address: servers[0], peers: [] }).config);
 }
 
 describe('the keepalived.conf of each host', () => {

@@ -4,10 +4,10 @@ import {
   openTrackFileWatchdog,
   type TrackFileWatchdog,
 } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
-import { createLog } from '../../../../../src/platform/log.js';
 import { waitFor } from '../../../../kit/wait-for.js';
+import { listLog } from '../../../../kit/list-log.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 const ECHO = "process.stdin.on('data', (bytes) => process.stdout.write(bytes));";
 const SILENT = 'process.stdin.resume();';
@@ -24,9 +24,8 @@ describe('the watchdog of a track file', () => {
 
   function open(script: string, trackFile = '/run/g.hold') {
     const timers = createManualTimers();
-    const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const launcher = { name: 'quorate-hold', command: [process.execPath, '-e', script], socket: null } as const;
-    const watchdog = openTrackFileWatchdog({ trackFile, timers, log, launcher });
+    const watchdog = openTrackFileWatchdog({ trackFile, timers, log: listLog([]), launcher });
     opened.push(watchdog);
     return { watchdog, timers };
   }

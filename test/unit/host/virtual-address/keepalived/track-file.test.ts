@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createTrackFile } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
 import { nodeFileSystem } from '../../../../../src/platform/files/file-system.js';
-import { useTempDirectory } from '../../../platform/temp-directory.js';
+import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
 describe('a track file', () => {
   const at = useTempDirectory();

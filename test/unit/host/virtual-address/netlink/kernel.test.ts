@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
 import {
   addRequest,
@@ -16,6 +17,8 @@ import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 const COPY = { address: '10.0.0.100', prefix: 24, interfaceIndex: 7 };
 
+const endOfDump = (sequence: number) => netlinkRequest({ type: NETLINK.done, flags: 0, sequence }, Buffer.alloc(4));
+
 function kernelWith(canSend = true) {
   const timers = createManualTimers();
   const sent: Buffer[] = [];
@@ -23,14 +26,9 @@ function kernelWith(canSend = true) {
   const send = (_channel: string, bytes: Buffer) => canSend && sent.push(bytes) > 0;
   const kernel: Kernel = createKernel({ timers, send, onChange: (change) => changes.push(change) });
   const sequence = () => netlinkMessages(sent.at(-1) ?? Buffer.alloc(0))[0]?.sequence ?? 0;
-  const answer = (errorNumber: number) =>
-    kernel.receive(netlinkRequest({ type: NETLINK.error, flags: 0, sequence: sequence() }, u32(-errorNumber)));
+  const answer = (errorNumber: number, to = sequence()) =>
+    kernel.receive(netlinkRequest({ type: NETLINK.error, flags: 0, sequence: to }, u32(-errorNumber)));
   return { timers, sent, kernel, sequence, answer, changes };
-}
-
-/** Flushes all pending promises. */
-async function turns(): Promise<void> {
-  for (let turn = 0; turn < 10; turn++) await Promise.resolve();
 }
 
 describe('a request to the kernel', () => {
@@ -76,7 +74,7 @@ describe('a request to the kernel', () => {
   it('fails at its timeout without a reply, and immediately if nothing can be sent', async () => {
     const { kernel, timers } = kernelWith();
     const listing = kernel.list(100);
-    await turns();
+    await turn();
     timers.advance(100);
     expect(await listing).to.deep.equal({ isDone: false, reason: 'the kernel did not respond within 100 ms' });
     expect(await kernelWith(false).kernel.list(100)).to.have.property('isDone', false);
@@ -85,15 +83,14 @@ describe('a request to the kernel', () => {
   it('uses only its own reply, not other messages of the kernel', async () => {
     const { kernel, sequence, changes } = kernelWith();
     const listing = kernel.list(100);
-    await turns();
+    await turn();
     const part = (address: string, flags: number): Buffer => {
       const bytes = addRequest({ ...COPY, address }, 4, sequence());
       bytes.writeUInt16LE(flags, 6);
       return bytes;
     };
-    const end = netlinkRequest({ type: NETLINK.done, flags: 0, sequence: sequence() }, Buffer.alloc(4));
     kernel.receive(Buffer.concat([part('10.0.0.1', 2), part('10.0.0.2', 0)]));
-    kernel.receive(Buffer.concat([part('10.0.0.3', 2), end]));
+    kernel.receive(Buffer.concat([part('10.0.0.3', 2), endOfDump(sequence())]));
     const result = await listing;
     expect(result.isDone && result.value.map(({ address }) => address)).to.deep.equal(['10.0.0.1', '10.0.0.3']);
     expect(changes).to.deep.equal([{ ...COPY, address: '10.0.0.2', validSeconds: 4, isRemoved: false }]);
@@ -104,13 +101,13 @@ describe('a request to the kernel', () => {
   it('for a dump waits for the previous dump on its socket to finish, within its own timeout', async () => {
     const { kernel, sent, sequence, timers } = kernelWith();
     const end = async (own: number): Promise<void> => {
-      kernel.receive(netlinkRequest({ type: NETLINK.done, flags: 0, sequence: own }, Buffer.alloc(4)));
-      await turns();
+      kernel.receive(endOfDump(own));
+      await turn();
     };
     const [first, second] = [kernel.list(100), kernel.neighbours(100)];
-    await turns();
+    await turn();
     const third = kernel.list(100);
-    await turns();
+    await turn();
     void kernel.add(COPY, 4, 100);
     expect(sent).to.have.length(2);
     await end(1);
@@ -127,15 +124,15 @@ describe('a request to the kernel', () => {
   it('for a dump serves all callers that asked before it was sent, but no later ones', async () => {
     const { kernel, sent, sequence } = kernelWith();
     const early = [kernel.list(100), kernel.list(100)];
-    await turns();
+    await turn();
     const late = kernel.list(100);
-    await turns();
+    await turn();
     expect(sent).to.have.length(1);
-    kernel.receive(netlinkRequest({ type: NETLINK.done, flags: 0, sequence: 1 }, Buffer.alloc(4)));
+    kernel.receive(endOfDump(1));
     for (const each of await Promise.all(early)) expect(each).to.have.property('isDone', true);
-    await turns();
+    await turn();
     expect([sent.length, sequence()]).to.deep.equal([2, 2]);
-    kernel.receive(netlinkRequest({ type: NETLINK.done, flags: 0, sequence: 2 }, Buffer.alloc(4)));
+    kernel.receive(endOfDump(2));
     expect(await late).to.have.property('isDone', true);
   });
 
@@ -144,15 +141,11 @@ describe('a request to the kernel', () => {
       [0, { isDone: true, value: null }],
       [95, { isDone: false, reason: 'this kernel cannot reset connections (CONFIG_INET_DIAG_DESTROY)' }],
     ] as const) {
-      const { kernel, sent } = kernelWith();
+      const { kernel, sent, answer } = kernelWith();
       const resetting = kernel.resetConnections('10.0.0.100', 100);
       expect(sent.map((bytes) => bytes[16])).to.deep.equal([2, 10]);
-      for (const [own, number] of [
-        [1, 0],
-        [2, errorNumber],
-      ] as const) {
-        kernel.receive(netlinkRequest({ type: NETLINK.error, flags: 0, sequence: own }, u32(-number)));
-      }
+      answer(0, 1);
+      answer(errorNumber, 2);
       expect(await resetting).to.deep.equal(result);
     }
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { createLog } from '../../../../../src/platform/log.js';
 import { WireProgram, type WireMessage } from '../../../../../src/host/virtual-address/netlink/wire-program.js';
 import { waitFor } from '../../../../kit/wait-for.js';
+import { listLog } from '../../../../kit/list-log.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 /** Prints the name of its interface and echoes each message. Exits on a message on channel G. */
@@ -17,10 +17,9 @@ describe('the connection to quorate-wire', () => {
 
   const open = (command: readonly [string, ...string[]], timers = createManualTimers()) => {
     const heard: WireMessage[] = [];
-    const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const onMessage = (message: WireMessage) => message.channel === 'I' || heard.push(message);
     const launcher = { name: 'quorate-wire', command, socket: null };
-    const wire = new WireProgram({ interfaceName: 'eth0', timers, log, onMessage, launcher });
+    const wire = new WireProgram({ interfaceName: 'eth0', timers, log: listLog([]), onMessage, launcher });
     opened.push(wire);
     return { wire, heard, timers };
   };

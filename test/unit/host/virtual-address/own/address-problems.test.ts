@@ -1,5 +1,14 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
+import type { FakeLink } from './fake-link.js';
 import { ADDRESS, FOREIGN_MAC, frameOf, moverWith } from './mover-bed.js';
+
+/** Removes the address behind the mover's back, with this much of its lifetime left. */
+async function takeAway(link: FakeLink, validSeconds = 3): Promise<void> {
+  link.addresses.splice(1);
+  link.change({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds, isRemoved: true });
+  await turn();
+}
 
 describe('a virtual address with a problem', () => {
   it('is reported if it is outside the subnets of its interface', async () => {
@@ -19,11 +28,11 @@ describe('a virtual address with a problem', () => {
     link.state = state && { ...state, hasCarrier: false };
     for (let n = 0; n < 3; n++) {
       timers.advance(5000);
-      await settled(Promise.resolve());
+      await turn();
     }
     link.state = state;
     timers.advance(5000);
-    await settled(Promise.resolve());
+    await turn();
     expect(warnings).to.deep.equal([
       `${ADDRESS}/32: the interface eth0 has no carrier: check its cable or switch`,
       null,
@@ -31,23 +40,23 @@ describe('a virtual address with a problem', () => {
   });
 
   it('is reported immediately if its interface fails while this host holds it', async () => {
-    const { claim, settled, warnings, link } = moverWith();
+    const { claim, warnings, link } = moverWith();
     await claim(3900);
     link.state = link.state && { ...link.state, isUp: false };
     await claim(4900);
-    await settled(Promise.resolve());
+    await turn();
     expect(warnings.join()).to.include('the interface eth0 is down');
   });
 
   it('is removed if it is added externally with the wrong prefix, and gets a lifetime if it is added without one', async () => {
-    const { claim, link, here, settled, findings } = moverWith();
+    const { claim, link, here, findings } = moverWith();
     await claim(3900);
     const lasting = { address: ADDRESS, interfaceIndex: 7, validSeconds: null, isRemoved: false };
     for (const prefix of [24, 32]) {
       link.addresses.splice(0, link.addresses.length, ...link.addresses.filter((each) => each.prefix !== prefix));
       link.addresses.push({ ...lasting, prefix });
       link.change({ ...lasting, prefix });
-      await settled(Promise.resolve());
+      await turn();
     }
     expect(here()).to.deep.equal([{ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 }]);
     expect(findings).to.have.length(1);
@@ -58,46 +67,36 @@ describe('a virtual address with a problem', () => {
   });
 
   it('is re-added and announced if it is removed externally, with one report', async () => {
-    const { claim, release, link, here, settled, findings, announced, timers } = moverWith();
-    const gone = { address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3, isRemoved: true };
-    const takeAway = async (): Promise<void> => {
-      link.addresses.splice(1);
-      link.change(gone);
-      await settled(Promise.resolve());
-    };
+    const { claim, release, link, here, findings, announced, timers } = moverWith();
     await claim(3900);
     const before = announced();
-    for (let n = 0; n < 2; n++) await takeAway();
+    for (let n = 0; n < 2; n++) await takeAway(link);
     expect(here()).to.have.length(1);
     expect(announced()).to.equal(before + 4);
     expect(findings).to.have.length(1);
     expect(findings[0]).to.include('was removed from this host by another program');
     timers.advance(4000);
-    await takeAway();
+    await takeAway(link);
     expect(here()).to.deep.equal([]);
     await claim(9000);
     await release();
-    await takeAway();
+    await takeAway(link);
     expect(here()).to.deep.equal([]);
   });
 
   it('is added again without a report if the kernel has removed it too early', async () => {
-    const { claim, link, here, settled, findings } = moverWith();
+    const { claim, link, here, findings } = moverWith();
     await claim(3900);
-    link.addresses.splice(1);
-    link.change({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 0, isRemoved: true });
-    await settled(Promise.resolve());
+    await takeAway(link, 0);
     expect([here().length, findings]).to.deep.equal([1, []]);
   });
 
   it('is added again without a report if the watchdog has removed it before a late renewal', async () => {
-    const { claim, link, here, settled, findings, timers } = moverWith();
+    const { claim, link, here, findings, timers } = moverWith();
     await claim(3900);
     timers.advance(3950);
     await claim(9000);
-    link.addresses.splice(1);
-    link.change({ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 1, isRemoved: true });
-    await settled(Promise.resolve());
+    await takeAway(link, 1);
     expect([here().length, findings]).to.deep.equal([1, []]);
   });
 
@@ -105,7 +104,7 @@ describe('a virtual address with a problem', () => {
     const { claim, link, mover, settled, timers } = moverWith();
     await claim(3900);
     link.hear(frameOf(FOREIGN_MAC));
-    await settled(Promise.resolve());
+    await turn();
     expect((await settled(mover.report()))[0]?.problem).to.include(
       'it is claimed by another machine (02:00:00:00:00:09)',
     );

@@ -2,7 +2,7 @@ import { arpAnnouncements } from '../../../../../src/host/virtual-address/own/ar
 import { bytesOf } from '../../../../../src/platform/endpoint/ip-bytes.js';
 import { QuorateMover } from '../../../../../src/host/virtual-address/own/quorate-mover.js';
 import { holderIn } from '../../../../../src/host/virtual-address/own/frames.js';
-import { createLog } from '../../../../../src/platform/log.js';
+import { listLog } from '../../../../kit/list-log.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 import { fakeLink } from './fake-link.js';
 
@@ -19,13 +19,12 @@ export function moverWith(
   const link = fakeLink('eth0');
   const findings: string[] = [];
   const warnings: (string | null)[] = [];
-  const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const mover = new QuorateMover({
     addresses,
     hosts: ['10.0.0.5', '10.0.0.6'],
     overridesConflicts,
     timers,
-    log,
+    log: listLog([]),
     onFinding: ({ kind, text }) => findings.push(`${kind}: ${text}`),
     onWarning: (text) => warnings.push(text),
     open: () => link,
@@ -41,11 +40,19 @@ export function moverWith(
     return over;
   };
   const claim = (untilMs: number) => settled(mover.claim(untilMs, 1000));
+  /** Claims the address after this frame has arrived in reply to the probe. */
+  const claimAgainst = (frame: Buffer) => {
+    mover.prepare();
+    timers.advance(5);
+    link.hear(frame);
+    return claim(3900);
+  };
   const release = () => settled(mover.release(1000));
   const here = () => link.addresses.filter(({ address }) => address === ADDRESS);
   const announced = () => link.frames.filter((frame) => holderIn(frame, ADDRESS) !== null).length;
-  return { timers, link, findings, warnings, mover, settled, claim, release, here, announced };
+  return { timers, link, findings, warnings, mover, settled, claim, claimAgainst, release, here, announced };
 }
 
 /** An announcement of the address by this machine. */
-export const frameOf = (mac: Buffer) => arpAnnouncements(mac, bytesOf(ADDRESS))[1] ?? Buffer.alloc(0);
+export const frameOf = (mac: Buffer, address = ADDRESS) =>
+  arpAnnouncements(mac, bytesOf(address))[1] ?? Buffer.alloc(0);

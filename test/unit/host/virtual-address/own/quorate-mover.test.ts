@@ -1,5 +1,6 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { arpAnnouncements, readArp } from '../../../../../src/host/virtual-address/own/arp.js';
+import { readArp } from '../../../../../src/host/virtual-address/own/arp.js';
 import { bytesOf } from '../../../../../src/platform/endpoint/ip-bytes.js';
 import { OWN_MAC } from './fake-link.js';
 import { ADDRESS, FOREIGN_MAC, frameOf, moverWith } from './mover-bed.js';
@@ -75,13 +76,13 @@ describe('a virtual address that Quorate moves itself', () => {
   });
 
   it('is announced to the gateway three times, at the MAC address of the gateway if that is known', async () => {
-    const { claim, link, timers, settled } = moverWith();
+    const { claim, link, timers } = moverWith();
     link.gateway = '10.0.0.1';
     await claim(60_000);
     link.neighbours.push({ address: '10.0.0.1', mac: '02:00:00:00:00:01' });
     for (let ms = 0; ms < 30_000; ms += 100) {
       timers.advance(100);
-      await settled(Promise.resolve());
+      await turn();
     }
     const questions = link.frames.filter((frame) => readArp(frame)?.targetIp.equals(bytesOf('10.0.0.1')));
     expect(questions.map((frame) => frame.toString('hex', 0, 6))).to.deep.equal([
@@ -106,7 +107,7 @@ describe('a virtual address that Quorate moves itself', () => {
     await mover.release(1000);
     const before = announced();
     answer();
-    for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+    await turn();
     expect(announced()).to.equal(before);
   });
 
@@ -152,24 +153,18 @@ describe('a virtual address that Quorate moves itself', () => {
   });
 
   it("is not taken from an unknown machine, and the reason gives that machine's MAC address", async () => {
-    const { mover, settled, link, here, timers } = moverWith();
-    mover.prepare();
-    timers.advance(5);
-    link.hear(frameOf(FOREIGN_MAC));
-    const result = await settled(mover.claim(3900, 1000));
+    const { claimAgainst, here } = moverWith();
+    const result = await claimAgainst(frameOf(FOREIGN_MAC));
     expect(result).to.have.property('reason').that.includes('02:00:00:00:00:09');
     expect(here()).to.deep.equal([]);
   });
 
   it('is taken from an unknown machine if the operator allows it, and announced again', async () => {
-    const { mover, settled, link, timers, announced, findings } = moverWith(undefined, { overridesConflicts: true });
-    mover.prepare();
-    timers.advance(5);
-    link.hear(frameOf(FOREIGN_MAC));
-    expect(await settled(mover.claim(3900, 1000))).to.deep.equal({ isDone: true });
+    const { claimAgainst, link, announced, findings } = moverWith(undefined, { overridesConflicts: true });
+    expect(await claimAgainst(frameOf(FOREIGN_MAC))).to.deep.equal({ isDone: true });
     const before = announced();
     link.hear(frameOf(FOREIGN_MAC));
-    await settled(Promise.resolve());
+    await turn();
     expect(announced()).to.equal(before + 2);
     expect(findings.join())
       .to.include('another machine (02:00:00:00:00:09)')
@@ -177,12 +172,9 @@ describe('a virtual address that Quorate moves itself', () => {
   });
 
   it('is taken from a host of the group, because the majority has decided', async () => {
-    const { mover, settled, link, here, timers } = moverWith();
+    const { claimAgainst, link, here } = moverWith();
     link.neighbours.push({ address: '10.0.0.6', mac: '02:00:00:00:00:09' });
-    mover.prepare();
-    timers.advance(5);
-    link.hear(frameOf(FOREIGN_MAC));
-    expect(await settled(mover.claim(3900, 1000))).to.deep.equal({ isDone: true });
+    expect(await claimAgainst(frameOf(FOREIGN_MAC))).to.deep.equal({ isDone: true });
     expect(here()).to.have.length(1);
   });
 
@@ -203,7 +195,7 @@ describe('a virtual address that Quorate moves itself', () => {
       link.neighbours.push({ address: host, mac: '02:00:00:00:00:09' });
       for (let n = 0; n < 3; n++) link.hear(frameOf(FOREIGN_MAC));
       link.hear(frameOf(OWN_MAC));
-      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+      await turn();
       expect(findings).to.have.length(1);
       expect(findings[0]).to.include('conflict').and.include('02:00:00:00:00:09');
       expect(announced() - before).to.equal(more);
@@ -227,11 +219,8 @@ describe('a virtual address that Quorate moves itself', () => {
 
   it('is held although another address of the group cannot be added', async () => {
     const two = [ADDRESS, '10.0.0.101'].map((address) => ({ address, prefix: 32, interfaceName: 'eth0' }));
-    const { mover, settled, link, here, timers } = moverWith(two);
-    mover.prepare();
-    timers.advance(5);
-    link.hear(arpAnnouncements(FOREIGN_MAC, bytesOf('10.0.0.101'))[1] ?? Buffer.alloc(0));
-    const result = await settled(mover.claim(3900, 1000));
+    const { claimAgainst, link, here } = moverWith(two);
+    const result = await claimAgainst(frameOf(FOREIGN_MAC, '10.0.0.101'));
     expect(result)
       .to.have.property('reason')
       .that.matches(/^10\.0\.0\.101\/32: in use by another machine/);

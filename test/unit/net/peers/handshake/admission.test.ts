@@ -13,11 +13,17 @@ describe('peers/handshake/admission', () => {
   let clients: Socket[];
   let admitted: IncomingLink[];
   let crowded: string[];
+  let admission: ReturnType<typeof createAdmission>;
 
   beforeEach(async () => {
     clients = [];
     admitted = [];
     crowded = [];
+    admission = createAdmission({
+      isPeerHost: (host) => host === PEER,
+      onAdmitted: (link) => void admitted.push(link),
+      onEvicted: (host) => void crowded.push(host),
+    });
     server = createServer().listen(0, HOST);
     await once(server, 'listening');
   });
@@ -27,13 +33,6 @@ describe('peers/handshake/admission', () => {
     for (const { socket } of admitted) socket.destroy();
     server.close();
   });
-
-  const build = () =>
-    createAdmission({
-      isPeerHost: (host) => host === PEER,
-      onAdmitted: (link) => void admitted.push(link),
-      onEvicted: (host) => void crowded.push(host),
-    });
 
   async function visit(from = PEER): Promise<{ readonly client: Socket; readonly link: IncomingLink }> {
     const accepted = once(server, 'connection');
@@ -51,7 +50,6 @@ describe('peers/handshake/admission', () => {
   const gone = (links: readonly IncomingLink[]) => links.filter(({ socket }) => socket.destroyed).length;
 
   it('keeps connections waiting until it is opened, and then accepts them with every byte that they sent', async () => {
-    const admission = build();
     const { client, link } = await visit();
     admission.accept(link);
     client.write('more');
@@ -65,7 +63,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('accepts every connection immediately after that', async () => {
-    const admission = build();
     admission.open();
     const { link } = await visit();
     admission.accept(link);
@@ -73,7 +70,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('survives a connection that breaks while it waits', async () => {
-    const admission = build();
     const { link } = await visit();
     admission.accept(link);
     const closed = new Promise<void>((resolve) => void link.socket.on('close', () => resolve()));
@@ -84,7 +80,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('reserves slots for a peer, however many unknown clients connect from however many addresses', async () => {
-    const admission = build();
     const { link } = await visit();
     admission.accept(link);
     const outsiders = await visits(100, (n) => `127.72.3.${1 + (n % 20)}`);
@@ -96,7 +91,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('gives one address eight slots, and closes the oldest connection for a new one', async () => {
-    const admission = build();
     for (const from of [PEER, '127.72.3.1']) {
       const links = await visits(10, () => from);
       for (const link of links) admission.accept(link);
@@ -105,7 +99,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('evicts a connection with a valid greeting only in favor of another with a valid greeting', async () => {
-    const admission = build();
     for (const from of [PEER, '127.72.3.1']) {
       const links = await visits(30, () => from);
       const [first, ...others] = links;
@@ -122,7 +115,6 @@ describe('peers/handshake/admission', () => {
   });
 
   it('stops counting authenticated connections, and closes all others when it is closed', async () => {
-    const admission = build();
     const links = await visits(9, () => PEER);
     for (const link of links.slice(0, 8)) admission.accept(link);
     const [proved, ...others] = links;

@@ -34,20 +34,27 @@ const dialler = (given: Given, expected = B, self = A, protocols = PROTOCOLS) =>
     binding: plain,
     expected,
   });
-const acceptor = (given: Given, isKnownPeer = () => true, self = B) =>
+const acceptor = (given: Given, { isKnown = true, self = B } = {}) =>
   createAcceptingHandshake({
     self: identity(self),
     protocols: PROTOCOLS,
     secrets: listOf(given),
     nonce: nonce(),
     binding: plain,
-    isKnownPeer,
+    isKnownPeer: () => isKnown,
     onGreeted: () => undefined,
   });
 
+type Dialler = ReturnType<typeof dialler>;
+type Acceptor = ReturnType<typeof acceptor>;
+
+/** The acceptor's answer to the dialler's first message. */
+const greet = (from: Dialler, to: Acceptor) => to.receive(bytes(from.opening));
+const tell = (end: Dialler | Acceptor, word: string, text: string) => end.receive(bytes(['QUORATE', word, text]));
+
 /** Passes messages between both ends until the handshake ends. */
-function meet(from: ReturnType<typeof dialler>, to: ReturnType<typeof acceptor>): HandshakeStep {
-  const challenge = to.receive(bytes(from.opening));
+function meet(from: Dialler, to: Acceptor): HandshakeStep {
+  const challenge = greet(from, to);
   if (challenge.kind !== 'reply') return challenge;
   const proof = from.receive(argsOf(challenge));
   if (proof.kind !== 'reply') return proof;
@@ -59,7 +66,7 @@ describe('peers/handshake', () => {
   it('ends with the same two keys at both ends, one for each direction', () => {
     const from = dialler('s');
     const to = acceptor('s');
-    const challenge = to.receive(bytes(from.opening));
+    const challenge = greet(from, to);
     const proof = from.receive(argsOf(challenge));
     const ready = to.receive(argsOf(proof));
     const end = from.receive(argsOf(ready));
@@ -73,7 +80,7 @@ describe('peers/handshake', () => {
 
   it('sends the dialler nothing that depends on the secret before the dialler has proved that it knows it', () => {
     const from = dialler('s');
-    const challenge = acceptor('s').receive(bytes(from.opening));
+    const challenge = greet(from, acceptor('s'));
     expect(Object.keys(JSON.parse(challenge.args?.[2] ?? '')).toSorted()).to.deep.equal(
       ['chosen', 'instance', 'monitor', 'name', 'nonce', 'peer', 'protocols', 'runId', 'version'].toSorted(),
     );
@@ -81,8 +88,7 @@ describe('peers/handshake', () => {
 
   it('refuses a dialler without a valid secret at its first message', () => {
     const opening = JSON.parse(dialler('s').opening[2] ?? '') as Record<string, unknown>;
-    const say = (change: object) =>
-      acceptor('s').receive(bytes(['QUORATE', 'LINK', JSON.stringify({ ...opening, ...change })]));
+    const say = (change: object) => tell(acceptor('s'), 'LINK', JSON.stringify({ ...opening, ...change }));
     expect(reasonOf(say({}))).to.equal('reply');
     expect(reasonOf(say({ proofs: ['c'.repeat(64)] }))).to.equal('wrong-secret');
     for (const field of ['name', 'version', 'nonce', 'runId', 'instance']) {
@@ -98,8 +104,8 @@ describe('peers/handshake', () => {
       const [from, to] = [dialler('s'), acceptor('s')];
       const opening = bytes(['QUORATE', 'LINK', altered(from.opening[2], change)]);
       expect(reasonOf(acceptor('s').receive(opening))).to.equal('wrong-secret');
-      const challenge = altered(to.receive(bytes(from.opening)).args?.[2], change);
-      const proof = from.receive(bytes(['QUORATE', 'CHALLENGE', challenge]));
+      const challenge = altered(greet(from, to).args?.[2], change);
+      const proof = tell(from, 'CHALLENGE', challenge);
       expect(reasonOf(to.receive(argsOf(proof)))).to.equal('wrong-secret');
     }
   });
@@ -140,15 +146,15 @@ describe('peers/handshake', () => {
 
   it('makes the acceptor refuse a proof that was recorded in an earlier handshake', () => {
     const from = dialler('s');
-    const proof = from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
+    const proof = from.receive(argsOf(greet(from, acceptor('s'))));
     const later = acceptor('s');
-    later.receive(bytes(from.opening));
+    greet(from, later);
     expect(reasonOf(later.receive(argsOf(proof)))).to.equal('wrong-secret');
   });
 
   it('makes the dialler refuse its own reflected proof', () => {
     const from = dialler('s');
-    const proof = from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
+    const proof = from.receive(argsOf(greet(from, acceptor('s'))));
     const reflected = bytes(['QUORATE', 'READY', proof.args?.[2] ?? '']);
     expect(reasonOf(from.receive(reflected))).to.equal('wrong-secret');
   });
@@ -156,32 +162,32 @@ describe('peers/handshake', () => {
   it('makes the acceptor refuse an empty proof and a proof of another length', () => {
     for (const wrong of ['', 'ab', 'z'.repeat(64), 'é'.repeat(64)]) {
       const to = acceptor('s');
-      to.receive(bytes(dialler('s').opening));
-      expect(reasonOf(to.receive(bytes(['QUORATE', 'PROOF', wrong])))).to.equal('wrong-secret');
+      greet(dialler('s'), to);
+      expect(reasonOf(tell(to, 'PROOF', wrong))).to.equal('wrong-secret');
     }
   });
 
   it('makes the dialler refuse an empty READY when it has a secret', () => {
     const from = dialler('s');
-    from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
-    expect(reasonOf(from.receive(bytes(['QUORATE', 'READY', ''])))).to.equal('wrong-secret');
+    from.receive(argsOf(greet(from, acceptor('s'))));
+    expect(reasonOf(tell(from, 'READY', ''))).to.equal('wrong-secret');
   });
 
   it('makes the dialler refuse a monitor other than the one it dialled', () => {
     const C = monitorId('10.0.0.7:26379');
     const from = dialler(null);
-    const greeting = JSON.parse(acceptor(null).receive(bytes(from.opening)).args?.[2] ?? '');
+    const greeting = JSON.parse(greet(from, acceptor(null)).args?.[2] ?? '');
     for (const lie of [{ monitor: C }, { peer: C }]) {
-      const step = dialler(null).receive(bytes(['QUORATE', 'CHALLENGE', JSON.stringify({ ...greeting, ...lie })]));
+      const step = tell(dialler(null), 'CHALLENGE', JSON.stringify({ ...greeting, ...lie }));
       expect(reasonOf(step)).to.equal('other-monitor');
     }
   });
 
   it('makes the dialler refuse a monitor that claims to have no secret', () => {
     const from = dialler('s');
-    const greeting = JSON.parse(acceptor('s').receive(bytes(from.opening)).args?.[2] ?? '');
+    const greeting = JSON.parse(greet(from, acceptor('s')).args?.[2] ?? '');
     const challenge = JSON.stringify({ ...greeting, chosen: null });
-    expect(reasonOf(from.receive(bytes(['QUORATE', 'CHALLENGE', challenge])))).to.equal('secret-missing-there');
+    expect(reasonOf(tell(from, 'CHALLENGE', challenge))).to.equal('secret-missing-there');
   });
 
   it('reports any other reply as "not a Quorate monitor"', () => {
@@ -191,33 +197,21 @@ describe('peers/handshake', () => {
   });
 
   const REFUSED: readonly [string, () => HandshakeStep, string][] = [
-    ['an unknown monitor', () => acceptor(null, () => false).receive(bytes(dialler(null).opening)), 'unknown-here'],
-    [
-      'a monitor that expects a different peer',
-      () => acceptor(null).receive(bytes(dialler(null, A, A).opening)),
-      'meant-for-another',
-    ],
-    [
-      'a monitor with a larger id',
-      () => acceptor(null, () => true, A).receive(bytes(dialler(null, A, B).opening)),
-      'wrong-direction',
-    ],
-    ['a monitor with the same id', () => acceptor(null).receive(bytes(dialler(null, B, B).opening)), 'wrong-direction'],
-    [
-      'a secret that it does not know',
-      () => acceptor(null).receive(bytes(dialler('s').opening)),
-      'secret-missing-here',
-    ],
-    ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-missing-there'],
-    ['a proof before the greeting', () => acceptor('s').receive(bytes(['QUORATE', 'PROOF', ''])), 'malformed'],
-    ['a greeting that is not JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
-    ['a greeting without fields', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{}'])), 'malformed'],
+    ['an unknown monitor', () => greet(dialler(null), acceptor(null, { isKnown: false })), 'unknown-here'],
+    ['a monitor that expects a different peer', () => greet(dialler(null, A, A), acceptor(null)), 'meant-for-another'],
+    ['a monitor with a larger id', () => greet(dialler(null, A, B), acceptor(null, { self: A })), 'wrong-direction'],
+    ['a monitor with the same id', () => greet(dialler(null, B, B), acceptor(null)), 'wrong-direction'],
+    ['a secret that it does not know', () => greet(dialler('s'), acceptor(null)), 'secret-missing-here'],
+    ['a missing secret', () => greet(dialler(null), acceptor('s')), 'secret-missing-there'],
+    ['a proof before the greeting', () => tell(acceptor('s'), 'PROOF', ''), 'malformed'],
+    ['a greeting that is not JSON', () => tell(acceptor(null), 'LINK', '{'), 'malformed'],
+    ['a greeting without fields', () => tell(acceptor(null), 'LINK', '{}'), 'malformed'],
     [
       'another version',
       () => meet(dialler(null, B, A, { oldest: 2, newest: 3, level: null }), acceptor(null)),
       'other-protocol',
     ],
-    ['a refusal', () => acceptor(null).receive(bytes(['QUORATE', 'REFUSED', '{}'])), 'malformed'],
+    ['a refusal', () => tell(acceptor(null), 'REFUSED', '{}'), 'malformed'],
   ];
   for (const [what, attempt, reason] of REFUSED) {
     it(`makes the acceptor refuse ${what}`, () => {

@@ -99,6 +99,9 @@ describe('renderFiles', () => {
     ]);
   });
 
+  const withHost = (address: string, device = 'eth0') => ({
+    hosts: [...TELEMETRY.hosts, { name: 'x', address, interface: device }],
+  });
   const INVALID: readonly (readonly [changes: Partial<AddressPlan>, message: string])[] = [
     [{ group: 'a b' }, 'group a b has an invalid name; use only letters, digits and . _ -'],
     [{ virtualRouterId: 0 }, 'group telemetry has virtualRouterId 0; expected an integer from 1 to 255'],
@@ -106,22 +109,10 @@ describe('renderFiles', () => {
     [{ advertMs: 15 }, 'group telemetry has advertMs 15; expected a multiple of 10 from 10 to 40950'],
     [{ trackFile: 'hold' }, "group telemetry: trackFile is 'hold'; expected an absolute path without spaces or quotes"],
     [{ hosts: TELEMETRY.hosts.slice(0, 1) }, 'group telemetry has too few hosts (1); specify at least two'],
-    [
-      { hosts: [...TELEMETRY.hosts, { name: 'x', address: '10.0.0.5', interface: 'eth0' }] },
-      'host x has the same name or address',
-    ],
-    [
-      { hosts: [...TELEMETRY.hosts, { name: 'x', address: 'ts08', interface: 'eth0' }] },
-      "host x has the address 'ts08'; expected an IPv4 or IPv6 address",
-    ],
-    [
-      { hosts: [...TELEMETRY.hosts, { name: 'x', address: 'fd00::1', interface: 'eth0' }] },
-      'not in the same family as',
-    ],
-    [
-      { hosts: [...TELEMETRY.hosts, { name: 'x', address: '10.0.0.9', interface: 'eth 0' }] },
-      "has the interface 'eth 0'",
-    ],
+    [withHost('10.0.0.5'), 'host x has the same name or address'],
+    [withHost('ts08'), "host x has the address 'ts08'; expected an IPv4 or IPv6 address"],
+    [withHost('fd00::1'), 'not in the same family as'],
+    [withHost('10.0.0.9', 'eth 0'), "has the interface 'eth 0'"],
     [{ addresses: [] }, "group telemetry has no addresses; add one, such as '10.0.0.100/32'"],
     [{ addresses: ['10.0.0.100'] }, "has the address '10.0.0.100'; expected CIDR notation"],
     [{ addresses: ['10.0.0.100/33'] }, "has the address '10.0.0.100/33'"],

@@ -2,17 +2,8 @@
 
 /** A valid vrrp_instance with additional lines. */
 export function instanceWith(...lines: string[]): string {
-  return [
-    'vrrp_instance V {',
-    'interface eth0',
-    'virtual_router_id 51',
-    'virtual_ipaddress {',
-    '10.0.0.9',
-    '}',
-    ...lines,
-    '}',
-    '',
-  ].join('\n');
+  const required = ['interface eth0', 'virtual_router_id 51', 'virtual_ipaddress {', '10.0.0.9', '}'];
+  return block('vrrp_instance V', ...required, ...lines);
 }
 
 export function block(header: string, ...lines: string[]): string {
@@ -44,8 +35,6 @@ export const ACCEPTED: readonly string[] = [
     'priority 255',
     'priority 100 more',
     'advert_int 1.0',
-  ].map((line) => instanceWith(line)),
-  ...[
     'advert_int 41',
     'smtp_alert',
     'smtp_alert off',

@@ -3,21 +3,17 @@ import type { Message } from '../../../../../sentinel/index.js';
 import { watchPromises, watchStaleEpochs } from '../../../../../tools/simulator/checkers/promises.js';
 import type { Observer, Cluster } from '../../../../../tools/simulator/model/cluster.js';
 import { World } from '../../../../../tools/simulator/world/world.js';
-import { E, M, heartbeatOf, recordOf, groupStateOf } from '../../../../kit/worlds/lab.js';
+import { E, M, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../../../kit/worlds/lab.js';
 
 const ASK_LEASE = heartbeatOf({ lease: { lengthMs: 1000 } });
 const LEASED = { kind: 'leased', seq: ASK_LEASE.seq } as const;
 const WRITTEN = { kind: 'written', epoch: E(1), version: 1, isStored: true, promised: E(1) } as const;
-const VOTE = { kind: 'vote', epoch: E(1), isGranted: true, promised: E(1), refusal: null, freeInMs: 0 } as const;
 
 describe('the stale epoch checker', () => {
   const exchanges: readonly (readonly [request: Message, answer: Message])[] = [
     [ASK_LEASE, LEASED],
     [{ kind: 'write', epoch: E(1), groupState: groupStateOf() }, WRITTEN],
-    [
-      { kind: 'voteRequest', epoch: E(1), purpose: 'failover', groupState: null },
-      { ...VOTE, groupState: null, highWaterMark: null },
-    ],
+    [{ kind: 'voteRequest', epoch: E(1), purpose: 'failover', groupState: null }, voteOf(E(1))],
   ];
   for (const [request, answer] of exchanges) {
     it(`accepts "${answer.kind}" in the promised epoch, and not below it`, () => {

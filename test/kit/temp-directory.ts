@@ -1,3 +1,5 @@
+// Temporary directories for tests.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
