@@ -27,7 +27,7 @@ const WRITE_EVERY_MS = 50;
 /** Each returns the words of a command. `host` is an address that the seed has chosen. */
 const COMMANDS: readonly ((host: string) => string)[] = [
   (host) => `switchover ${host} --group telemetry`,
-  () => 'pause --for 20s --reason maintenance',
+  () => 'pause --for 1m --reason maintenance',
   () => 'resume',
   () => 'rotate secret',
   (host) => `drain ${host}`,
@@ -103,9 +103,10 @@ function refuseExcuse(excuse: string): never {
   throw new Violation('acknowledged-writes', `whole monitors have no excuse ${excuse}`);
 }
 
+/** A removal whose servers are not all released yet fails without an error code. An earlier command may have stored it. */
 function outcomeOf({ code, stdout, stderr }: CommandResult): ChangeOutcome {
   if (code === EXIT.ok) return stdout.includes('Nothing to change') ? 'not stored' : 'stored';
-  return stderr.includes('E_TIMEOUT') ? 'unknown' : 'not stored';
+  return /\[E_(?!TIMEOUT)/.test(stderr) ? 'not stored' : 'unknown';
 }
 
 class OperationsRun {
@@ -160,9 +161,12 @@ class OperationsRun {
     }
   }
 
-  #command(n: number): Promise<CommandResult> {
+  async #command(n: number): Promise<CommandResult> {
     const { random } = this.#site.cluster;
-    return this.#ts(n, random.pick(COMMANDS)(this.#site.address(random.pick(HOSTS))));
+    const result = await this.#ts(n, random.pick(COMMANDS)(this.#site.address(random.pick(HOSTS))));
+    // Such a command would never do anything, and nobody would notice.
+    if (result.stderr.includes('[E_USAGE]')) throw new Error(`a command of the simulator is wrong: ${result.stderr}`);
+    return result;
   }
 
   async #change(n: number, reason: string): Promise<CommandResult> {
