@@ -3,6 +3,7 @@ import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-clou
 import { addressesOf, expectOneHolder, switchOverFrom, useAddressLab } from '../../kit/lab/addresses/address-lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { Lab } from '../../kit/lab/lab.js';
+import { succeedOn, tsOn } from '../../kit/lab/postgres/postgres-lab.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { VIRTUAL_ADDRESS, type AddressWatch } from '../../kit/lab/watch/watch.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -112,24 +113,28 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     await lab.waitFor('the release to succeed', async () => (await report())?.problem ?? null);
   });
 
-  for (const [verb, way] of [
-    ['claim', 'a failover'],
-    ['release', 'a switchover'],
-  ] as const) {
-    it(`does not delay ${way} when its ${verb} hangs`, async () => {
-      for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
-      if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
-      else await switchOverFrom(lab, old);
-      const next = await successor();
-      await waitFor('a hook that has outlasted the change of master', () => cloud.isStillHanging(verb));
-      cloud.repair();
-      if (verb === 'release') return await expectAt(next);
-      // The claim that hangs is cancelled when the host may no longer have the address.
-      await lab.repair();
-      await lab.settle();
-      await switchOverFrom(lab, next);
-      await lab.settle();
-      await expectAt((await lab.master()).number);
-    });
-  }
+  it('does not delay a failover when its claim hangs', async () => {
+    for (const host of [1, 2, 3]) if (host !== old) cloud.let('claim', host, 'hangs');
+    lab.signalServer(old, 'SIGKILL');
+    const next = await successor();
+    await waitFor('a hook that has outlasted the change of master', () => cloud.isStillHanging('claim'));
+    cloud.repair();
+    // The claim that hangs is cancelled when the host may no longer have the address.
+    await lab.repair();
+    await lab.settle();
+    await switchOverFrom(lab, next);
+    await lab.settle();
+    await expectAt((await lab.master()).number);
+  });
+
+  it('rolls a switchover back when its release hangs, unless switchover_timeout outlasts the lease', async () => {
+    const host = { inside: ['ip', ...lab.network.inside(old)], dir: lab.host(old).dir };
+    cloud.let('release', old, 'hangs');
+    expect((await tsOn(host, 'switchover')).stderr).to.include('a virtual address could not be released');
+    await lab.settle();
+    await expectAt(old);
+    await succeedOn(host, 'config', 'set', 'switchover_timeout', '8s');
+    await succeedOn(host, 'switchover');
+    await expectAt(await successor());
+  });
 });
