@@ -120,6 +120,8 @@ describe('a PostgreSQL master, with a client that tries to bypass the fence,', (
     const { epoch } = await lab.table(master);
     // The standbys are behind by some flushes.
     const sinceMs = lab.noteLapse(master, 2000);
+    // The agent would restart the master, which may be back before the slow standbys have reported.
+    await master.agent.stop(3000);
     master.server.signal('SIGKILL');
     await replaced(lab, master, sinceMs);
     await expectSound(lab);

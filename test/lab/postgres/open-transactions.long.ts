@@ -23,7 +23,7 @@ describe('a long transaction', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
   usePostgresLab(
-    { lines: READERS_BLOCK_REPLAY, postgres: { acknowledgements: 1 } },
+    { lines: READERS_BLOCK_REPLAY, group: { reboot_after: '10s' }, postgres: { acknowledgements: 1 } },
     (opened, found) => ([lab, master] = [opened, found]),
   );
   beforeEach(async () => {

@@ -154,14 +154,15 @@ export class PostgresLab {
     await waitUntil({ what: `a table with ${pattern}`, timeoutMs, timers, missing });
   }
 
-  /** Waits until all monitors report `ok` and agree on the master. */
+  /** Waits until all monitors report `ok`, agree on the master, and vote: one that has restarted abstains for a lease. */
   async settle(timeoutMs = 60_000): Promise<PostgresLabHost> {
     const missing = async (): Promise<string | null> => {
       const tables = await Promise.all(this.hosts.map((host) => this.table(host)));
       const unhealthy = tables.find(
         ({ state, master, epoch }) => state !== 'ok' || master !== tables[0]?.master || epoch !== tables[0].epoch,
       );
-      return unhealthy === undefined ? null : textOf(unhealthy);
+      if (unhealthy !== undefined) return textOf(unhealthy);
+      return tables.some(({ lease }) => lease.abstains_ms > 0) ? 'a monitor abstains' : null;
     };
     await waitUntil({
       what: 'the group to be healthy',
@@ -281,7 +282,7 @@ function textOf({ state, master, servers, notes }: GroupDocument): string {
 }
 
 /** Like `tsOn`, but rejects unless the command succeeds. Resolves with its standard output. */
-export async function succeedOn(host: Files, ...args: readonly string[]): Promise<string> {
+export async function succeedOn(host: Pick<Files, 'inside' | 'dir'>, ...args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await tsOn(host, ...args);
   if (code !== 0) throw new Error(`ts ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
   return stdout;
