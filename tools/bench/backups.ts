@@ -65,7 +65,6 @@ async function measurePostgres(): Promise<void> {
   };
   const lab = await openPostgresLab({
     lines: ['archive_mode = on', 'autovacuum = off'],
-    group: { down_after: '5s' },
     pgbackrest: {},
     prepare,
   });
@@ -110,7 +109,7 @@ async function compare(
 }
 
 async function measureRestart(): Promise<void> {
-  const lab = await openPostgresLab({ group: { down_after: '5s' } });
+  const lab = await openPostgresLab();
   try {
     const pauses = { raised: [] as number[], lowered: [] as number[] };
     let lost = 0;

@@ -2,6 +2,7 @@
 
 import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { between, oneWay } from '../../test/kit/lab/hosts/cut.js';
+import { SHORT_TIMES } from '../../test/kit/lab/hosts/monitor-program.js';
 import { randomOf, type Random } from '../random.js';
 import type { SoakOptions } from './options.js';
 import { violationsOf } from '../../test/kit/lab/writes/set-report.js';
@@ -59,7 +60,7 @@ export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Prom
   const violations: string[] = [];
   const kinds = isSync ? [1] : [0, 1];
   for (const acknowledgements of kinds) {
-    const lab = await openPostgresLab({ postgres: { acknowledgements } });
+    const lab = await openPostgresLab({ group: SHORT_TIMES, postgres: { acknowledgements } });
     const endMs = timers.nowMs() + (minutes * 60_000) / kinds.length;
     const totals = { rounds: 0, acknowledged: 0, lost: 0, recovered: 0, phantom: 0 };
     try {

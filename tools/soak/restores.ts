@@ -5,6 +5,7 @@ import { firstValue } from '../../src/engines/postgres/sql/session.js';
 import { errorMessage } from '../../src/platform/errors.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 import { isoTime } from '../../src/platform/values/times.js';
+import { SHORT_TIMES } from '../../test/kit/lab/hosts/monitor-program.js';
 import { Repository } from '../../test/kit/lab/postgres/pgbackrest.js';
 import type { PostgresLab } from '../../test/kit/lab/postgres/postgres-lab.js';
 import { CLIENT_HOST, openPostgresLab, succeedOn } from '../../test/kit/lab/postgres/postgres-lab.js';
@@ -23,6 +24,7 @@ export async function soakRestores(options: SoakOptions): Promise<number> {
   const lab = await openPostgresLab({
     lines: ['archive_mode = on', 'archive_timeout = 10s', 'track_commit_timestamp = on'],
     postgres: { acknowledgements: Number(options.isSync) },
+    group: SHORT_TIMES,
     pgbackrest: {},
     prepare: async (hosts) => void repositories.push(await Repository.create(hosts)),
   });

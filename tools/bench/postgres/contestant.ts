@@ -8,6 +8,7 @@ import {
   type PostgresLabOptions,
 } from '../../../test/kit/lab/postgres/postgres-lab.js';
 import type { Writers } from '../../../test/kit/lab/postgres/writers.js';
+import { SHORT_TIMES } from '../../../test/kit/lab/hosts/monitor-program.js';
 import type { Network } from '../../../test/kit/lab/hosts/network.js';
 import type { Address } from '../../../src/platform/endpoint/host-port.js';
 
@@ -36,10 +37,9 @@ export interface Contestant {
 /** `down_after` is 1 s, except in the idle scenario. */
 export function quorate(name: string, postgres: PostgresLabOptions['postgres']): Contestant {
   const open: Contestant['open'] = async ({ isPooled, isStock }) => {
-    const group = isStock ? { down_after: '5s' } : {};
-    const lab = await openPostgresLab(
-      isPooled ? { ...POOLED, postgres: { ...POOLED.postgres, ...postgres } } : { group, postgres: { ...postgres } },
-    );
+    const base = isPooled ? POOLED : {};
+    const group = { ...base.group, ...(isStock ? {} : SHORT_TIMES) };
+    const lab = await openPostgresLab({ group, postgres: { ...base.postgres, ...postgres } });
     const master = await lab.settle();
     if (isPooled) await startPgbouncer(lab);
     return {
