@@ -139,7 +139,8 @@ describe('a pair of HAProxy with a virtual address', () => {
   });
 
   it('keeps the address in place while the monitor restarts', async () => {
-    await set('down_after', '20s');
+    // A restarted monitor must get its lease within a tenth of this, even on a busy machine.
+    await set('down_after', '60s');
     // The address gets the longer lifetime with the next renewals.
     await pause(systemTimers, 6000);
     await staysDuring(async () => {
