@@ -125,7 +125,7 @@ export class SimulatedCluster {
     return this.log.map(({ atMs, n, level, message, fields }) =>
       `${atMs.toFixed(1)} host${n} ${level} ${message} ${JSON.stringify(fields)}`
         .replaceAll(this.#directory, '')
-        .replace(/\b[\da-f]{40}\b/g, 'ID'),
+        .replace(/\b[\da-f]{40}\b|(?<=drain )[\da-f]{8}\b/g, 'ID'),
     );
   }
 
