@@ -103,10 +103,11 @@ function refuseExcuse(excuse: string): never {
   throw new Violation('acknowledged-writes', `whole monitors have no excuse ${excuse}`);
 }
 
-/** A removal whose servers are not all released yet fails without an error code. An earlier command may have stored it. */
-function outcomeOf({ code, stdout, stderr }: CommandResult): ChangeOutcome {
+function outcomeOf(command: string, { code, stdout, stderr }: CommandResult): ChangeOutcome {
   if (code === EXIT.ok) return stdout.includes('Nothing to change') ? 'not stored' : 'stored';
-  return /\[E_(?!TIMEOUT)/.test(stderr) ? 'not stored' : 'unknown';
+  // A removal fails without an error code while a server is not released yet. An earlier command may have stored it.
+  const isUnfinished = command.startsWith('remove group') && !stderr.includes('[E_');
+  return isUnfinished || stderr.includes('[E_TIMEOUT]') ? 'unknown' : 'not stored';
 }
 
 class OperationsRun {
@@ -172,8 +173,9 @@ class OperationsRun {
   async #change(n: number, reason: string): Promise<CommandResult> {
     const site = this.#site;
     const { random } = site.cluster;
-    const result = await this.#ts(n, `${random.pick(CHANGES)(random, site)} --reason ${reason}`);
-    this.#revisions.record(reason, outcomeOf(result));
+    const command = `${random.pick(CHANGES)(random, site)} --reason ${reason}`;
+    const result = await this.#ts(n, command);
+    this.#revisions.record(reason, outcomeOf(command, result));
     const shown = await site.configuration(random.pick(HOSTS)).catch(() => null);
     if (shown !== null) this.#revisions.observe(shown);
     return result;
