@@ -24,9 +24,6 @@ jobs:
           - addresses
           - faults
           - node24-servers
-          - kubernetes
-          - sentinel
-          - conda
           - acceptance
           - install
           - guides
@@ -37,6 +34,9 @@ jobs:
           - chart
           - sweeps
           - node24
+          - sentinel
+          - conda
+          - kubernetes
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # Kubernetes needs cgroup v1, which GitHub's own runners lack.

@@ -78,7 +78,10 @@ const CONDA_FILES = [
   'test/install/{postgres-data,acceptance/active-active}.long.ts',
 ];
 
-/** In the order in which they start. Those that may overlap are adjacent, with the short ones last. */
+/**
+ * In the order in which they start. Those that may overlap are adjacent, with the short ones last. The serial suites come
+ * at the end, so that they do not delay the results of all others by an hour.
+ */
 export const SUITES: readonly Suite[] = [
   { name: 'build', summary: 'compiles the product', stage: 'check', work: script('build') },
   { name: 'format', summary: 'checks the format of the source', stage: 'check', work: script('format:check') },
@@ -167,29 +170,6 @@ export const SUITES: readonly Suite[] = [
     work: { ...short('isolated', 'test/process/{access,engines/redis}/**/*.test.ts'), node: NODE_24 },
   },
   {
-    name: 'kubernetes',
-    summary: 'the Helm chart on a cluster of three nodes',
-    stage: 'all',
-    after: 'build',
-    needs: [namespaceObstacle, cgroupObstacle, micromambaObstacle],
-    setup: [setUp('kubernetes')],
-    work: long('serial', 'test/install/kubernetes/*.long.ts'),
-  },
-  {
-    name: 'sentinel',
-    summary: 'the writes that Quorate and Redis Sentinel keep',
-    stage: 'all',
-    ...WITH_SERVERS,
-    work: long('serial', 'test/install/sentinel/*.long.ts'),
-  },
-  {
-    name: 'conda',
-    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
-    stage: 'all',
-    ...WITH_CONDA,
-    work: long('serial', ...CONDA_FILES),
-  },
-  {
     name: 'acceptance',
     summary: 'the reference deployments',
     stage: 'all',
@@ -262,6 +242,29 @@ export const SUITES: readonly Suite[] = [
     after: 'build',
     setup: [INSTALL_NODE_24],
     work: { ...short('parallel', 'test/unit/**/*.test.ts'), node: NODE_24 },
+  },
+  {
+    name: 'sentinel',
+    summary: 'the writes that Quorate and Redis Sentinel keep',
+    stage: 'all',
+    ...WITH_SERVERS,
+    work: long('serial', 'test/install/sentinel/*.long.ts'),
+  },
+  {
+    name: 'conda',
+    summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
+    stage: 'all',
+    ...WITH_CONDA,
+    work: long('serial', ...CONDA_FILES),
+  },
+  {
+    name: 'kubernetes',
+    summary: 'the Helm chart on a cluster of three nodes',
+    stage: 'all',
+    after: 'build',
+    needs: [namespaceObstacle, cgroupObstacle, micromambaObstacle],
+    setup: [setUp('kubernetes')],
+    work: long('serial', 'test/install/kubernetes/*.long.ts'),
   },
 ];
 
