@@ -7,10 +7,10 @@ import { randomOf, type Random } from '../random.js';
 import type { SoakOptions } from './options.js';
 import { violationsOf } from '../../test/kit/lab/writes/set-report.js';
 import { closePort, signalOne } from '../../test/kit/lab/postgres/faults.js';
+import { tsOn } from '../../test/kit/lab/hosts/ts-command.js';
 import {
   CLIENT_HOST,
   openPostgresLab,
-  tsOn,
   type PostgresLab,
   type PostgresLabHost,
 } from '../../test/kit/lab/postgres/postgres-lab.js';

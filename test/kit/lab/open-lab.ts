@@ -53,7 +53,7 @@ async function plansOf(
   const created = createNetwork(count + 1);
   const network = (await adapt?.(created, dir)) ?? created;
   const addresses = Array.from({ length: count }, (_, place) => network.address(place + 1));
-  const all = { group: LAB_GROUP, servers: addresses.slice(0, servers), monitors: addresses, downAfterMs: 1000 };
+  const all = { group: LAB_GROUP, servers: addresses.slice(0, servers), monitors: addresses, downAfterMs: 5000 };
   return addresses.map((address, place) => ({
     number: place + 1,
     site: { ...all, address, dir: join(dir, `host-${place + 1}`) },

@@ -6,7 +6,7 @@ import { getDocument } from './hosts/host-sockets.js';
 import type { LabHost } from './hosts/lab-host.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
 
-/** Null if the running monitors agree that the group is healthy; otherwise the reason. */
+/** Null if the running monitors vote, and agree that the group is healthy; otherwise the reason. */
 export async function obstacleOf(hosts: readonly LabHost[], program: MonitorProgram): Promise<string | null> {
   const running = hosts.filter(({ monitor }) => monitor.isAlive());
   try {
@@ -30,7 +30,8 @@ async function quorateObstacle(hosts: readonly LabHost[]): Promise<string | null
   const late = advertised.find((address) => address !== first?.master);
   if (late !== undefined) return `clients are sent to ${late}, the master is ${first?.master}`;
   const unhealthy = documents.find(({ state }) => state !== 'ok');
-  if (unhealthy === undefined) return null;
+  if (unhealthy === undefined)
+    return documents.some(({ lease }) => lease.abstains_ms > 0) ? 'a monitor abstains' : null;
   const statuses = unhealthy.servers.map(({ host, status }) => `${host} ${status.text}`);
   return [
     `${unhealthy.responder.monitor} says ${unhealthy.state}`,

@@ -3,7 +3,7 @@ import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-clou
 import { addressesOf, expectOneHolder, switchOverFrom, useAddressLab } from '../../kit/lab/addresses/address-lab.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { Lab } from '../../kit/lab/lab.js';
-import { succeedOn, tsOn } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { VIRTUAL_ADDRESS, type AddressWatch } from '../../kit/lab/watch/watch.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -117,7 +117,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     for (const host of [1, 2, 3]) if (host !== old) cloud.let('claim', host, 'hangs');
     lab.signalServer(old, 'SIGKILL');
     const next = await successor();
-    await waitFor('a hook that has outlasted the change of master', () => cloud.isStillHanging('claim'));
+    await waitFor('a hook that has outlasted the change of master', () => cloud.isClaimHanging());
     cloud.repair();
     // The claim that hangs is cancelled when the host may no longer have the address.
     await lab.repair();
@@ -128,7 +128,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
   });
 
   it('rolls a switchover back when its release hangs, unless switchover_timeout outlasts the lease', async () => {
-    const host = { inside: ['ip', ...lab.network.inside(old)], dir: lab.host(old).dir };
+    const host = lab.host(old);
     cloud.let('release', old, 'hangs');
     expect((await tsOn(host, 'switchover')).stderr).to.include('a virtual address could not be released');
     await lab.settle();

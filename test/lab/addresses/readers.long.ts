@@ -3,7 +3,7 @@ import { addressProgram, watchLab } from '../../kit/lab/addresses/address-lab.js
 import { between } from '../../kit/lab/hosts/cut.js';
 import type { Lab } from '../../kit/lab/lab.js';
 import { openLab } from '../../kit/lab/open-lab.js';
-import { tsOn } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
 import { overlapsOf } from '../../kit/lab/watch/holdings.js';
 import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { VIRTUAL_ADDRESS } from '../../kit/lab/watch/watch.js';
@@ -42,10 +42,9 @@ describe('a reader address', () => {
     await lab.settle();
     await holderAmong([second]);
 
-    const inside = ['ip', ...lab.network.inside(master.number)];
     const neverRead = (hosts: readonly number[]) => {
       const addresses = hosts.map((number) => lab.host(number).address).join();
-      return tsOn({ inside, dir: master.dir }, 'config', 'set', 'never_read', `[${addresses}]`);
+      return tsOn(master, 'config', 'set', 'never_read', `[${addresses}]`);
     };
     expect(await neverRead([second])).to.include({ code: 0 });
     await holderAmong([first]);

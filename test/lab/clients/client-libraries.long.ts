@@ -12,8 +12,7 @@ import { beginLab, type LabLife } from '../../kit/lab/hosts/lifecycle.js';
 import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
 import { hostName, Names, STOCK_NETWORKING } from '../../kit/lab/hosts/names.js';
 import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
-import { BIN } from '../../kit/lab/postgres/host-files.js';
-import { tsOn } from '../../kit/lab/postgres/postgres-lab.js';
+import { BIN, tsOn } from '../../kit/lab/hosts/ts-command.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { Names } from '../../kit/lab/hosts/names.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('PostgreSQL hosts that are known by name', () => {

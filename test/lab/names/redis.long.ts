@@ -11,7 +11,7 @@ import { hostName, Names, STOCK_NETWORKING } from '../../kit/lab/hosts/names.js'
 import type { Network } from '../../kit/lab/hosts/network.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { startBothClients, type Lab } from '../../kit/lab/lab.js';
-import { tsOn } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
 import { documentOf } from '../../kit/lab/settling.js';
 import { expectSound, useLab, expectRecovery } from '../../kit/lab/use-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -52,13 +52,10 @@ describe('Redis hosts that are known by name', () => {
   async function switchTo(host: number): Promise<void> {
     if ((await lab.master()).number === host) return;
     // The host behind NAT gets the request at its public address.
-    const { code, stderr } = await ts(lab.host(2), 'switchover', `DB${host}.lab.test`, '--monitor', hostName(3));
+    const { code, stderr } = await tsOn(lab.host(2), 'switchover', `DB${host}.lab.test`, '--monitor', hostName(3));
     expect(code, stderr).to.equal(0);
     await lab.settle();
   }
-
-  const ts = ({ number, dir }: LabHost, ...args: string[]) =>
-    tsOn({ inside: ['ip', ...lab.network.inside(number)], dir }, ...args);
 
   const awaitSuccessor = (sinceMs: number, former = master) =>
     lab.waitForSuccessor(former.number, { sinceMs, timeoutMs: 30_000 });
@@ -70,19 +67,19 @@ describe('Redis hosts that are known by name', () => {
       await switchTo(next);
       await lab.waitForAcknowledged('following', { by: next, sinceMs: sharedNowMs() });
     }
-    const { stdout } = await ts(lab.host(1), 'check', 'cluster');
+    const { stdout } = await tsOn(lab.host(1), 'check', 'cluster');
     expect(stdout).to.match(/^PASS +db1.lab.test, db2.lab.test, db3.lab.test +reaches every server$/m);
     expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
 
   it('refuse a new host whose name does not resolve', async () => {
-    const { code, stderr } = await ts(master, 'add', 'host', 'db9.lab.test');
+    const { code, stderr } = await tsOn(master, 'add', 'host', 'db9.lab.test');
     expect(code).not.to.equal(0);
     expect(stderr).to.include('the name db9.lab.test does not resolve');
   });
 
   it('refuse a new group with such a name, unless it is forced', async () => {
-    const { code, stderr } = await ts(master, 'add', 'group', 'web', '--engine', 'http', '--servers', 'db9.lab.test');
+    const { code, stderr } = await tsOn(master, 'add', 'group', 'web', '--engine', 'http', '--servers', 'db9.lab.test');
     expect(code).not.to.equal(0);
     expect(stderr).to.include('the name db9.lab.test does not resolve').and.include('--force');
   });
@@ -107,12 +104,12 @@ describe('Redis hosts that are known by name', () => {
     });
     const started = await Promise.all(servers);
     lab.untilRepaired(async () => {
-      await ts(master, 'remove', 'group', 'cache', '--force');
+      await tsOn(master, 'remove', 'group', 'cache', '--force');
       for (const server of started) await server.stop(1000);
     });
     const add = () => lab.host(2).ask('resp', 'SENTINEL', 'MONITOR', 'cache', '10.77.0.1', '6380', '2');
     await waitFor('the group to be added', async () => (await add()) === 'OK');
-    expect((await ts(master, 'config', 'show')).stdout).to.match(/db1\.lab\.test:6380[^]*db3\.lab\.test:6380/);
+    expect((await tsOn(master, 'config', 'show')).stdout).to.match(/db1\.lab\.test:6380[^]*db3\.lab\.test:6380/);
   });
 
   it('block a hung master', async () => {
@@ -135,7 +132,7 @@ describe('Redis hosts that are known by name', () => {
       await lab.settle();
     }
     const former = await lab.master();
-    await waitFor('a healthy table', async () => (await ts(former, 'show', 'server')).code === 0);
+    await waitFor('a healthy table', async () => (await tsOn(former, 'show', 'server')).code === 0);
     await awaitSuccessor(lab.signalServer(former.number, 'SIGKILL'), former);
     await lab.settle();
     await expectSound(lab);
@@ -145,7 +142,7 @@ describe('Redis hosts that are known by name', () => {
     names.publish(2, null);
     lab.untilRepaired(() => names.publish(2, 'fd77::2'));
     const text = 'db2.lab.test cannot be resolved. The last known addresses are used.';
-    await waitFor('the finding', async () => (await ts(master, 'status')).stdout.replace(/\s+/g, ' ').includes(text));
+    await waitFor('the finding', async () => (await tsOn(master, 'status')).stdout.replace(/\s+/g, ' ').includes(text));
     await lab.settle();
   });
 
@@ -162,7 +159,7 @@ describe('Redis hosts that are known by name', () => {
     // Host 1 dials host 2, which dials host 3.
     for (const host of [lab.host(1), lab.host(3)])
       await waitFor('the advice', async () =>
-        /refused:\s+the\s+secrets\s+do\s+not/.test((await ts(host, 'status')).stdout),
+        /refused:\s+the\s+secrets\s+do\s+not/.test((await tsOn(host, 'status')).stdout),
       );
   });
 
@@ -221,7 +218,7 @@ describe('Redis hosts that are known by name', () => {
       await moveTo(oldAddress, fresh, former);
       const refusal = 'another machine has replaced this one';
       await waitFor('the refusal', async () =>
-        (await ts(lab.host(1), 'status')).stdout.replace(/\s+/g, ' ').includes(refusal),
+        (await tsOn(lab.host(1), 'status')).stdout.replace(/\s+/g, ' ').includes(refusal),
       );
       // The machine that has crashed counts as live until its heartbeats are overdue.
       for (const host of [2, 3]) {

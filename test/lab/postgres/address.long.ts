@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import { POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { PGBOUNCER, POOLED, VIRTUAL_ADDRESS, startPgbouncer } from '../../kit/lab/postgres/pgbouncer.js';
-import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import { CLIENT_HOST, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('PostgreSQL behind a virtual address', () => {

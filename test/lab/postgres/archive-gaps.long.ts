@@ -3,7 +3,8 @@ import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { ROWS } from '../../kit/lab/postgres/numbered-rows.js';
 import { Repository, archiveAll } from '../../kit/lab/postgres/pgbackrest.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
 

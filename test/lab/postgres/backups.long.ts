@@ -4,7 +4,8 @@ import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
 import { Repository } from '../../kit/lab/postgres/pgbackrest.js';
-import { type PostgresLab, CLIENT_HOST, succeedOn, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn } from '../../kit/lab/hosts/ts-command.js';
+import { type PostgresLab, CLIENT_HOST, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('a PostgreSQL group with pgBackRest', () => {

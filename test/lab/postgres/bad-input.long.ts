@@ -5,7 +5,8 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
-import { warningsOn, openPostgresLab, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
+import { warningsOn } from '../../kit/lab/hosts/ts-command.js';
+import { openPostgresLab, type Files, type PostgresLab } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('misconfigured PostgreSQL hosts', () => {

@@ -2,13 +2,8 @@ import { expect } from 'chai';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
-import {
-  warningsOn,
-  succeedOn,
-  tsOn,
-  type PostgresLab,
-  type PostgresLabHost,
-} from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn, warningsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('one PostgreSQL with stock settings, and two empty directories', () => {

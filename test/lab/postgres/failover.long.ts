@@ -5,7 +5,8 @@ import { leaseEndOf, expectNoWriteAfter } from '../../kit/lab/writes/lease-end.j
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { closePort, isTraced, signalOne } from '../../kit/lab/postgres/faults.js';
-import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import { CLIENT_HOST, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { delayFlushes } from '../../kit/lab/persistent-faults.js';
 

@@ -6,7 +6,8 @@ import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { READERS_BLOCK_REPLAY, awaitFork } from '../../kit/lab/postgres/faults.js';
-import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 const SUBTRANSACTIONS = `do $$ begin for i in 1..100 loop

@@ -5,16 +5,11 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
-import { BIN, type Files } from '../../kit/lab/postgres/host-files.js';
+import { succeedOn, tsCommand, tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { Files } from '../../kit/lab/postgres/host-files.js';
 import { ROWS, addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
 import { Repository, archiveAll, pgbackrest } from '../../kit/lab/postgres/pgbackrest.js';
-import {
-  type PostgresLab,
-  openPostgresLab,
-  succeedOn,
-  tsOn,
-  type PostgresLabHost,
-} from '../../kit/lab/postgres/postgres-lab.js';
+import { type PostgresLab, openPostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -72,8 +67,8 @@ describe('restores of PostgreSQL', () => {
   it('continue after the loss of ts and a power cut of the master', async () => {
     const time = await addRow(master, 1);
     await addRow(master, 2);
-    const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
-    const first = spawn(program, [...args, 'restore', '--time', time, '--yes'], { stdio: 'ignore' });
+    const [program, ...args] = tsCommand(master, ['restore', '--time', time, '--yes']);
+    const first = spawn(program, args, { stdio: 'ignore' });
     await lab.shows(master, /loads the data/, 60_000).finally(() => first.kill('SIGKILL'));
     await lab.crash(master);
     await lab.repair();
@@ -152,8 +147,8 @@ describe('restores of PostgreSQL', () => {
     mkdirSync(earlier, { recursive: true });
     await other.monitor.restart();
     await lab.settle();
-    const [program, ...args] = [...master.inside, join(BIN, 'ts'), '--config', join(master.dir, 'quorate.yaml')];
-    const child = spawn(program, [...args, 'restore', backup, '--yes'], { stdio: 'ignore' });
+    const [program, ...args] = tsCommand(master, ['restore', backup, '--yes']);
+    const child = spawn(program, args, { stdio: 'ignore' });
     await waitFor('a copy', () => existsSync(join(scratch, 'data'))).finally(() => child.kill('SIGKILL'));
     await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')));
     await waitFor('their removal', () => !existsSync(scratch) && !existsSync(earlier), 90_000);

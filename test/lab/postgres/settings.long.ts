@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
-import { type PostgresLab, succeedOn, tsOn, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
 

@@ -7,10 +7,9 @@ import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { startOn } from '../../kit/lab/hosts/lab-host.js';
+import { tsOn, warningsOn } from '../../kit/lab/hosts/ts-command.js';
 import {
-  warningsOn,
   CLIENT_HOST,
-  tsOn,
   type Files,
   type PostgresLab,
   type PostgresLabHost,

@@ -6,13 +6,8 @@ import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { awaitFork, dropNewConnections } from '../../kit/lab/postgres/faults.js';
-import {
-  warningsOn,
-  succeedOn,
-  tsOn,
-  type PostgresLab,
-  type PostgresLabHost,
-} from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn, warningsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 let lab: PostgresLab;

@@ -10,7 +10,8 @@ import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { READERS_BLOCK_REPLAY, signalOne } from '../../kit/lab/postgres/faults.js';
-import { warningsOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { tsOn, warningsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 

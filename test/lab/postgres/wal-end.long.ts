@@ -6,7 +6,8 @@ import { historyName, offsetOf, segmentName } from '../../../src/engines/postgre
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { signalOne } from '../../kit/lab/postgres/faults.js';
-import { succeedOn, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('the end of the WAL', () => {

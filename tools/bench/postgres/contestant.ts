@@ -1,12 +1,8 @@
 // What the PostgreSQL benchmark needs from a supervisor, and the implementation for Quorate.
 
 import { PGBOUNCER, POOLED, startPgbouncer } from '../../../test/kit/lab/postgres/pgbouncer.js';
-import {
-  openPostgresLab,
-  tsOn,
-  type Files,
-  type PostgresLabOptions,
-} from '../../../test/kit/lab/postgres/postgres-lab.js';
+import { tsOn } from '../../../test/kit/lab/hosts/ts-command.js';
+import { openPostgresLab, type Files, type PostgresLabOptions } from '../../../test/kit/lab/postgres/postgres-lab.js';
 import type { Writers } from '../../../test/kit/lab/postgres/writers.js';
 import { SHORT_TIMES } from '../../../test/kit/lab/hosts/monitor-program.js';
 import type { Network } from '../../../test/kit/lab/hosts/network.js';

@@ -77,9 +77,9 @@ export class AddressCloud {
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : null;
   }
 
-  /** Whether the first call that hung is still running. Throws if none has hung. */
-  isStillHanging(verb: CloudVerb): boolean {
-    return existsSync(`/proc/${Number.parseInt(readFileSync(join(this.#dir, `hung-${verb}`), 'utf8'), 10)}`);
+  /** Whether the first claim that hung is still running. Throws if none has hung. */
+  isClaimHanging(): boolean {
+    return existsSync(`/proc/${Number.parseInt(readFileSync(join(this.#dir, 'hung-claim'), 'utf8'), 10)}`);
   }
 
   /** The claims and releases so far. */

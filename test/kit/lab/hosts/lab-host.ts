@@ -22,6 +22,8 @@ export interface LabHost {
   readonly number: number;
   readonly address: string;
   readonly dir: string;
+  /** The prefix that runs a command on this host. */
+  readonly inside: readonly string[];
   /** Null on an arbiter's host. */
   readonly server: ProcessHandle | null;
   readonly monitor: ProcessHandle;
@@ -64,7 +66,7 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
     const password = which === 'resp' ? program.password : undefined;
     return askRedis({ path: socket(which), password, command, timeoutMs: REQUEST_TIMEOUT_MS });
   };
-  return { number, address, dir, server, monitor, socket, ask };
+  return { number, address, dir, inside: ['ip', ...network.inside(number)], server, monitor, socket, ask };
 }
 
 /** Makes these ports of a host reachable through Unix sockets in its directory. */

@@ -30,10 +30,7 @@ export const SHORT_TIMES: GroupSettings = { down_after: '1s', lease: '1s' };
 
 /** The servers start fenced, and the times are the product's defaults. */
 export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
-  const settings = {
-    monitor: { password: PASSWORD, secret_file: 'secret' },
-    group: { down_after: '5s', ...group },
-  };
+  const settings = { monitor: { password: PASSWORD, secret_file: 'secret' }, group };
   const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
   return {
     name: 'quorate',
@@ -46,13 +43,16 @@ export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
   };
 }
 
-/** With `isAdvised`, the servers have the settings that Sentinel's documentation recommends against partitions. */
+/**
+ * Has the `down_after` of `SHORT_TIMES`. With `isAdvised`, the servers have the settings that Sentinel's documentation
+ * recommends against partitions.
+ */
 export function redisSentinelProgram({ isAdvised }: { isAdvised: boolean }): MonitorProgram {
   const kind = redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path: TOOL_PATH }) });
   return {
     name: isAdvised ? 'redis-sentinel, min-replicas' : 'redis-sentinel',
     redisLines: isAdvised ? ['min-replicas-to-write 1', 'min-replicas-max-lag 10'] : [],
     password: undefined,
-    prepare: (site) => kind.prepare(site),
+    prepare: (site) => kind.prepare({ ...site, downAfterMs: 1000 }),
   };
 }

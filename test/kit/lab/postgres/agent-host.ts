@@ -26,7 +26,7 @@ import { signal } from '../../../../src/engines/postgres/agent/server/processes.
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../wait-for.js';
-import { warningsOn } from './postgres-lab.js';
+import { warningsOn } from '../hosts/ts-command.js';
 
 const AGENT = join(ROOT, 'bin/quorate-postgres');
 const GROUP = 'main';

@@ -4,12 +4,10 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepareQuorated } from '../../../../tools/local-hosts/monitor-process.js';
 import { POSTGRES_PORT, PostgresHost, findPostgres } from '../../../../tools/local-hosts/postgres/postgres-host.js';
-import { ROOT } from '../../../../tools/root.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import type { Network } from '../hosts/network.js';
+import { BIN } from '../hosts/ts-command.js';
 import type { PostgresLabOptions } from './postgres-lab.js';
-
-export const BIN = join(ROOT, 'bin');
 
 /** A host before its monitor and agent are started. */
 export interface Files {

@@ -1,6 +1,5 @@
 // The PostgreSQL lab: hosts with a server, an agent and a monitor, their faults, and the final accounting of rows.
 
-import { execFile } from 'node:child_process';
 import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { GroupDocument } from '../../../../src/api/group.js';
@@ -16,7 +15,8 @@ import { startOn, startRelay } from '../hosts/lab-host.js';
 import { beginLab } from '../hosts/lifecycle.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 import { createNetwork, type Network } from '../hosts/network.js';
-import { BIN, filesOf, writeConfig, type Files } from './host-files.js';
+import { BIN } from '../hosts/ts-command.js';
+import { filesOf, writeConfig, type Files } from './host-files.js';
 import { logTails } from './log-tails.js';
 import { rowReport, type RowReport } from './row-report.js';
 import type { Lapse } from '../writes/set-report.js';
@@ -72,22 +72,6 @@ export async function openPostgresLab(options: PostgresLabOptions = {}): Promise
     close();
     throw error;
   }
-}
-
-export interface Printed {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** Runs `ts` on a host, with its configuration. */
-export function tsOn({ inside, dir }: Pick<Files, 'inside' | 'dir'>, ...args: readonly string[]): Promise<Printed> {
-  const [command, ...words] = [...inside, join(BIN, 'ts'), ...args, '--config', join(dir, 'quorate.yaml')];
-  return new Promise((resolve) => {
-    execFile(command, words, { maxBuffer: 1 << 28 }, (error, stdout, stderr) =>
-      resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
-    );
-  });
 }
 
 export class PostgresLab {
@@ -279,16 +263,4 @@ function textOf({ state, master, servers, notes }: GroupDocument): string {
     ...servers.map(({ host, status }) => `${host} ${status.text}`),
     ...notes.map(({ text }) => text),
   ].join('; ');
-}
-
-/** Like `tsOn`, but rejects unless the command succeeds. Resolves with its standard output. */
-export async function succeedOn(host: Pick<Files, 'inside' | 'dir'>, ...args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await tsOn(host, ...args);
-  if (code !== 0) throw new Error(`ts ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
-  return stdout;
-}
-
-/** The warnings of `ts check config`. */
-export async function warningsOn(host: Pick<Files, 'inside' | 'dir'>): Promise<string> {
-  return (await tsOn(host, 'check', 'config', join(host.dir, 'quorate.yaml'))).stderr;
 }
