@@ -44,14 +44,12 @@ const end = new AbortController();
 process.on('SIGTERM', () => end.abort());
 
 async function use([kind, open]) {
-  const [acknowledged, seen] = [[], { errors: 0, longestPauseMs: 0 }];
+  const [acknowledged, seen] = [[], { errors: 0 }];
   let line = await open();
-  for (let n = 0, lastMs = null; !end.signal.aborted; n += 1, await sleep(20)) {
+  for (let n = 0; !end.signal.aborted; n += 1, await sleep(20)) {
     try {
       await (line ??= await open()).write(n);
-      if (lastMs === null) process.stdout.write(`${kind} writes\n`);
-      seen.longestPauseMs = Math.max(seen.longestPauseMs, Date.now() - (lastMs ?? Date.now()));
-      lastMs = Date.now();
+      if (acknowledged.length === 0) process.stdout.write(`${kind} writes\n`);
       acknowledged.push(n);
     } catch {
       seen.errors += 1;

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
+import { HOLD, RELEASE } from '../../../packages/keepalived-conf/plan/plan.js';
 import { openTrackFileWatchdog, createTrackFile } from '../../../src/host/virtual-address/keepalived/track-file.js';
 import { KeepalivedMover } from '../../../src/host/virtual-address/keepalived/keepalived-mover.js';
 import type { VirtualAddressMover } from '../../../src/host/virtual-address/mover.js';
 import { createLog } from '../../../src/platform/log.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
-import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 import { SOON_MS } from '../../kit/soon.js';
@@ -55,8 +56,17 @@ describe('virtual addresses that the real keepalived moves', () => {
   }
 
   const claim = (name: string, forMs = LONG_MS) => on(name).claim(timers.nowMs() + forMs, SOON_MS);
+  const isHeldBy = (...names: string[]) =>
+    waitFor(`the address is held by ${names.join() || 'nobody'}`, () => hosts.holders().join() === names.join());
 
-  it('appear on the host that claims them', async () => {
+  /** Checks repeatedly, for longer than any takeover takes. */
+  async function staysWith(...names: string[]): Promise<void> {
+    const end = Date.now() + GIVE_UP_MS;
+    for (; Date.now() < end; await pause(timers, ADVERT_MS / 10)) expect(hosts.holders()).to.deep.equal(names);
+  }
+
+  it('are on no host at first, and appear on the host that claims them', async () => {
+    await staysWith();
     expect(await claim('a')).to.deep.equal({ isDone: true });
     expect(hosts.holders()).to.deep.equal(['a']);
   });
@@ -78,8 +88,29 @@ describe('virtual addresses that the real keepalived moves', () => {
 
   it('are removed from a host when its lease expires', async () => {
     expect(await claim('b', 5000)).to.deep.equal({ isDone: true });
-    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
-    expect(hosts.holders()).to.deep.equal([]);
+    await isHeldBy();
+  });
+
+  it('are removed from a host whose track file is missing or has no number', async () => {
+    for (const content of [null, 'nonsense']) {
+      hosts.tell('a', HOLD);
+      await isHeldBy('a');
+      hosts.tell('a', content);
+      await isHeldBy();
+    }
+    hosts.tell('a', RELEASE);
+  });
+
+  it('move to a host that waits for them when the holder gives them up', async () => {
+    hosts.tell('b', HOLD);
+    await isHeldBy('b');
+    hosts.tell('a', HOLD);
+    await staysWith('b');
+    hosts.tell('b', RELEASE);
+    await isHeldBy('a');
+    await staysWith('a');
+    hosts.tell('a', RELEASE);
+    await isHeldBy();
   });
 
   it('stay on a host if keepalived was killed there, and are reported as still present', async () => {
@@ -93,7 +124,7 @@ describe('virtual addresses that the real keepalived moves', () => {
 
   it('are removed when keepalived is started there again', async () => {
     hosts.start('b', ADVERT_MS);
-    await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'));
+    await isHeldBy();
     expect(await on('b').release(SOON_MS)).to.deep.equal({ isDone: true });
   });
 });

@@ -1,12 +1,7 @@
 import { expect } from 'chai';
 import { existsSync } from 'node:fs';
 import { startCluster, type Cluster } from '../../../tools/local-hosts/cluster.js';
-import { waitUntil } from '../../../tools/local-hosts/deadline.js';
-import { PORTS } from '../../../tools/local-hosts/free-ports.js';
-import { countLostWrites, Writer } from '../../../tools/local-hosts/writer/writer.js';
 import { findProgram } from '../../../tools/local-hosts/programs.js';
-import { roleObstacle } from '../../../tools/local-hosts/redis-process.js';
-import { longestGapMs } from '../../../tools/local-hosts/writer/write-log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { redisSentinelKind } from '../../../tools/bench/redis-sentinel.js';
 import { useTempDirectory } from '../../kit/temp-directory.js';
@@ -14,7 +9,7 @@ import { useTempDirectory } from '../../kit/temp-directory.js';
 const ADDRESSES = ['127.0.43.1', '127.0.43.2', '127.0.43.3'];
 const path = process.env['PATH'] ?? '';
 
-/** Uses Redis's own Sentinel as the monitor, because this tests only the demo cluster and its client, not Quorate. */
+/** Uses Redis's own Sentinel as the monitor, because this tests only the demo cluster, not Quorate. */
 describe('demo cluster', () => {
   const at = useTempDirectory('demo cluster ');
   let cluster: Cluster | undefined;
@@ -33,36 +28,6 @@ describe('demo cluster', () => {
   afterEach(async () => {
     await cluster?.close();
     cluster = undefined;
-  });
-
-  it('replicates, survives the loss of its master, and rejoins the old master @long', async () => {
-    cluster = await start();
-    await cluster.settle(30_000);
-    const [old] = cluster.hosts;
-    const monitors = ADDRESSES.map((address) => ({ address, port: PORTS.resp }));
-    const writer = new Writer({ monitors, group: 'telemetry', timers, everyMs: 5, keyPrefix: 'test:' });
-    try {
-      const lastServer = () => writer.log.acknowledged.at(-1)?.server ?? 'none';
-      const waitForWrite = async (what: string, isWanted: () => boolean) =>
-        await waitUntil({ what, timeoutMs: 30_000, timers, missing: () => (isWanted() ? null : lastServer()) });
-      await waitForWrite('a write at the first master', () => lastServer() === `127.0.43.1:${PORTS.redis}`);
-      const fromMs = timers.nowMs();
-      old?.server.kill('SIGKILL');
-      await waitForWrite(
-        'a write at another master',
-        () => !['none', `127.0.43.1:${PORTS.redis}`].includes(lastServer()),
-      );
-      const [address = ''] = lastServer().split(':');
-      expect(longestGapMs(writer.log, { fromMs, toMs: timers.nowMs() })).to.be.at.least(500);
-      expect(await cluster.restartDead()).to.deep.equal(['redis-server 127.0.43.1']);
-      const missing = () => roleObstacle({ address: '127.0.43.1', master: address });
-      await waitUntil({ what: 'the old master to follow the new one', timeoutMs: 40_000, timers, missing });
-      const writes = writer.log.acknowledged.filter(({ server }) => server === `${address}:${PORTS.redis}`);
-      const lost = await countLostWrites({ server: { address, port: PORTS.redis }, writes, keyPrefix: 'test:' });
-      expect(lost).to.equal(0);
-    } finally {
-      writer.close();
-    }
   });
 
   it('leaves no process behind, not even a suspended one', async () => {

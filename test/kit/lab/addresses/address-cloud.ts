@@ -38,7 +38,6 @@ case $verb in
     [ -z "$owner" ] || [ "$owner" = "$host" ] || ip -n "$namespaces$owner" addr del "$address" dev "$interface" 2>/dev/null
     ip addr replace "$address" dev "$interface" || exit 1
     echo "$host" >"$cloud/owner"
-    arping -q -U -c 1 -w 1 -I "$interface" "\${address%/*}" 9>&- &
     ;;
   release)
     [ "$owner" = "$host" ] || exit 0
