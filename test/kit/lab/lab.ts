@@ -25,7 +25,8 @@ interface Client {
   readonly sinceUnixMs: number;
 }
 
-const SETTLE_TIMEOUT_MS = 30_000;
+/** A monitor abstains for a lease after its start, and some tests have a lease of a minute. */
+const SETTLE_TIMEOUT_MS = 90_000;
 const WRITE_EVERY_MS = 5;
 
 export interface LabParts {

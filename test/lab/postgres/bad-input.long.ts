@@ -122,10 +122,8 @@ describe('misconfigured PostgreSQL hosts', () => {
     lab.untilRepaired(() => rmSync(filler));
     const { next } = await replaced(lab, master, sinceMs);
     expect(await warningsOn(master)).to.match(/low on disk space|is not running/);
-    await lab.writers.acknowledged(
-      'following',
-      ({ server, endedMs }) => server === next.name && endedMs > sharedNowMs() - 100,
-    );
+    const nowMs = sharedNowMs();
+    await lab.writers.acknowledged('following', ({ server, endedMs }) => server === next.name && endedMs > nowMs);
     await expectSound(lab);
   });
 });

@@ -79,8 +79,8 @@ export function expectOneHolder(watch: AddressWatch): void {
   expect(wrongFrames(watch.frames(), holdings)).to.deep.equal([]);
 }
 
-/** A claim may end half a lease after the kill, and a monitor needs up to 8 s to start on a busy machine. */
-const LONG_LEASE_MS = 30_000;
+/** A restarted monitor must get its lease within a tenth of this, even on a busy machine. */
+const LONG_LEASE_MS = 60_000;
 export const LONG_LEASE: GroupSettings = { down_after: `${LONG_LEASE_MS}ms`, lease: `${LONG_LEASE_MS}ms` };
 
 /**
