@@ -14,6 +14,8 @@ export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop' | 'en
   readonly selection: Selection;
 }
 
+/** With one of these, a suite tests other programs than usual, so its result is not recorded. */
+const VARIABLES = ['ONLY', 'QUORATE_DEB', 'POSTGRES_BIN', 'MONGOD_BIN'];
 const KEPT_CHARACTERS = 4096;
 /** Linux may share the processors among sessions first, so the priority of the session is lowered too. */
 const AT_LOWEST_PRIORITY = 'echo 19 2> /dev/null > /proc/self/autogroup; exec nice -n 19 "$0" "$@"';
@@ -24,7 +26,8 @@ export function thisMachine({ history, selection, ...launching }: MachineOptions
     setUp: (command) => setUp(command, launching),
     start: (suite) => start(suite, selection, launching, pool),
     record: (outcome) => {
-      if (selection.grep === null && selection.paths.length === 0) history.record(outcome);
+      const isVaried = VARIABLES.some((name) => name in process.env);
+      if (selection.grep === null && selection.paths.length === 0 && !isVaried) history.record(outcome);
     },
     say,
     nowMs: () => performance.now(),

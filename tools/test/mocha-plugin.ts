@@ -5,13 +5,17 @@
 // ended. This listens in the process that runs the tests, and leaves mocha's output as it is.
 
 import { openSync, writeSync } from 'node:fs';
+import { inspect } from 'node:util';
 import { config } from 'chai';
+import fc from 'fast-check';
 import Mocha from 'mocha';
 import { killDescendants } from './descendants.js';
 import type { TallyLine } from './mocha.js';
 
 // By default, a failed assertion shows only 40 characters of a value, such as the output of a command.
 config.truncateThreshold = 1000;
+// A short suite must not fail by chance. The long suites try new inputs.
+if (process.env['SHORT_TESTS'] === '1') fc.configureGlobal({ seed: 1 });
 
 const tally = openSync(process.env['TALLY_FILE'] ?? '/dev/null', 'a');
 const { prototype } = Mocha.Runner;
@@ -29,7 +33,10 @@ const load = Reflect.get(Mocha.prototype, 'loadFilesAsync');
 /** A worker of --parallel loads one file at a time, as an isolated run does. */
 Mocha.prototype.loadFilesAsync = async function (this: Mocha, ...args) {
   const [startMs, [file, ...others]] = [performance.now(), this.files];
-  await load.apply(this, args);
+  await load.apply(this, args).catch((error: unknown) => {
+    write({ kind: 'failed', title: 'loading a test file', error: inspect(error) });
+    throw error;
+  });
   if (file !== undefined && others.length === 0) write({ kind: 'time', file, ms: performance.now() - startMs });
 };
 
