@@ -27,7 +27,7 @@ export function findProgram({ name, path }: { name: string; path: string }): str
     .map((dir) => join(dir, name))
     .find(isExecutable);
   if (found !== undefined) return found;
-  throw new AppError('E_UNREACHABLE', `${name} is not installed`, { hint: 'Install it with: node bin/setup test' });
+  throw new AppError('E_UNREACHABLE', `${name} is not installed`, { hint: 'Install it with: node bin/setup engines' });
 }
 
 /** Searches upward, because sources and build output are at different depths. */

@@ -62,7 +62,10 @@ const NODE_24 = ['npx', '--offline', '--yes', '-p', 'node@24', 'node'] as const;
 const FRESH_SEEDS = { cores: 2000, whole: 50 };
 
 const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
+const FOR_HOSTS = [setUp('hosts'), ['tools/test/probe-kernel.sh', 'hosts']] as const;
 const WITH_SERVERS = { after: 'build', setup: FOR_SERVERS, needs: [namespaceObstacle] } as const;
+const WITH_ENGINES = { ...WITH_SERVERS, setup: [...FOR_SERVERS, setUp('engines')] } as const;
+const WITH_HOSTS = { ...WITH_SERVERS, setup: FOR_HOSTS } as const;
 const WITH_CONDA = { ...WITH_SERVERS, needs: [namespaceObstacle, micromambaObstacle] } as const;
 
 /** The files that take longest come first, so that none of them runs alone at the end. */
@@ -132,7 +135,7 @@ export const SUITES: readonly Suite[] = [
     name: 'variants',
     summary: 'the long tests of the suite servers, and more clients, engines and host names',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_ENGINES,
     work: long(
       'isolated',
       'test/{lab/{clients,fence,names},process/**}/*.long.ts',
@@ -144,7 +147,7 @@ export const SUITES: readonly Suite[] = [
     name: 'engines',
     summary: "PostgreSQL's edge cases, Galera, RabbitMQ and application groups",
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_ENGINES,
     work: long('isolated', 'test/lab/{postgres,clusters}/*.long.ts', ...not(CONDA_FILES)),
   },
   {
@@ -173,21 +176,21 @@ export const SUITES: readonly Suite[] = [
     name: 'acceptance',
     summary: 'the reference deployments',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_HOSTS,
     work: long('online', 'test/install/acceptance/*.long.ts', ...not(CONDA_FILES)),
   },
   {
     name: 'install',
     summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_HOSTS,
     work: long('online', 'test/install/{install.long,life-cycle.test,migrate-from-sentinel.long}.ts'),
   },
   {
     name: 'guides',
     summary: 'PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_HOSTS,
     work: long('online', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
   },
   {
@@ -195,7 +198,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'the RPM, the image and lintian',
     stage: 'all',
     ...WITH_SERVERS,
-    setup: [...FOR_SERVERS, setUp('lintian')],
+    setup: [...FOR_HOSTS, setUp('lintian')],
     work: long('online', 'test/install/package-formats.long.ts'),
   },
   {
@@ -203,7 +206,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'three hosts in containers',
     stage: 'all',
     ...WITH_SERVERS,
-    setup: [...FOR_SERVERS, setUp('docker')],
+    setup: [...FOR_HOSTS, setUp('docker')],
     work: long('online', 'test/install/docker/*.long.ts'),
   },
   {
@@ -211,14 +214,14 @@ export const SUITES: readonly Suite[] = [
     summary: 'a watchdog device in QEMU',
     stage: 'all',
     after: 'build',
-    setup: [setUp('test'), setUp('device')],
+    setup: [setUp('hosts'), setUp('device')],
     work: long('online', 'test/install/device/*.long.ts'),
   },
   {
     name: 'quick-start',
     summary: 'the package and the quick start on stock hosts, for Redis and PostgreSQL',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_HOSTS,
     work: short('online', 'test/install/*.test.ts'),
   },
   {
@@ -247,7 +250,7 @@ export const SUITES: readonly Suite[] = [
     name: 'sentinel',
     summary: 'the writes that Quorate and Redis Sentinel keep',
     stage: 'all',
-    ...WITH_SERVERS,
+    ...WITH_HOSTS,
     work: long('serial', 'test/install/sentinel/*.long.ts'),
   },
   {
@@ -255,6 +258,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'MongoDB, PostgreSQL 18, a drain with all engines, and the active-active deployment',
     stage: 'all',
     ...WITH_CONDA,
+    setup: [...FOR_HOSTS, setUp('engines')],
     work: long('serial', ...CONDA_FILES),
   },
   {
@@ -299,7 +303,7 @@ export function filesOf({ work }: Suite): readonly string[] {
   return files.filter((file) => work.isShort || file.endsWith('.long.ts') || hasLongPart(file, partial));
 }
 
-/** Whether the file, or a module of the tests that it imports, has a long test or a sweep. `known` caches the answers. */
+/** Whether the file, or a module of the tests that it imports, has a long test, a sweep or random inputs. `known` caches the answers. */
 function hasLongPart(file: string, known: Map<string, boolean>): boolean {
   if (!known.has(file)) {
     known.set(file, false);
@@ -308,7 +312,7 @@ function hasLongPart(file: string, known: Map<string, boolean>): boolean {
       join(dirname(file), `${path}.ts`),
     );
     const isLong = (module: string) => module.startsWith('test/') && hasLongPart(module, known);
-    known.set(file, /@long|bySuite\(/.test(text) || imports.some(isLong));
+    known.set(file, /@long|bySuite\(|'fast-check'/.test(text) || imports.some(isLong));
   }
   return known.get(file) === true;
 }

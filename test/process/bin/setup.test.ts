@@ -119,7 +119,7 @@ describe('bin/setup', () => {
         status: 1,
         stdout: '',
         stderr:
-          'setup: usage: bin/setup [--no-build] [redis|postgres|patroni|bench|answers|lab|test|docker|kubernetes|device|screenshots|address|package|lintian]\n',
+          'setup: usage: bin/setup [--no-build] [redis|postgres|patroni|bench|answers|lab|test|engines|hosts|docker|kubernetes|device|screenshots|address|package|lintian]\n',
       });
     });
   }
