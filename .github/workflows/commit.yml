@@ -18,9 +18,12 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    container: node:20-bookworm
+    # Without a container, the job is not root, which these checks must not need.
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
       - run: npm ci
       - run: npm run check
 
