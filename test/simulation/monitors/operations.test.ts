@@ -8,22 +8,22 @@ const runOperations = async (seed: number) =>
   (await import('../../../tools/simulator/whole/operations.js')).runOperations(seed);
 
 describe('commands that overlap each other and faults', () => {
-  let firstTrace: readonly string[] | undefined;
-
   for (let seed = 1; seed <= bySuite({ short: 1, long: 10 }); seed++) {
+    let firstTrace: readonly string[] | undefined;
+
     it(`leave one master, every replicated write and a cluster that recovers: seed ${seed}`, async () => {
       const { violation, succeeded, trace } = await runOperations(seed);
-      if (seed === 1) firstTrace = trace;
+      firstTrace = trace;
       expect(violation, trace.slice(-60).join('\n')).to.equal(null);
       expect(succeeded).to.be.above(0);
     });
-  }
 
-  it('take the same course with the same seed', async () => {
-    const first = firstTrace ?? (await runOperations(1)).trace;
-    expect(first).to.have.length.above(100);
-    expect((await runOperations(1)).trace).to.deep.equal(first);
-  });
+    it(`take the same course with the same seed: seed ${seed}`, async () => {
+      const first = firstTrace ?? (await runOperations(seed)).trace;
+      expect(first).to.have.length.above(100);
+      expect((await runOperations(seed)).trace).to.deep.equal(first);
+    });
+  }
 });
 
 describe('the simulation of whole monitors', () => {
