@@ -2,11 +2,13 @@
 
 import {
   actionTimeoutMs,
+  completed,
   minReplicas,
   waivedReplicas,
   type ActionResult,
   type Requester,
   type Effect,
+  type Position,
   type ProbeResult,
   type ServerId,
   type Message,
@@ -64,9 +66,11 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
   const timeoutMs = timeoutOf(host, action);
   const delayMs = latencyMs(cluster, host, server);
   let isOver = false;
-  const end = (result: ActionResult): void => {
+  let fetched: Position | null = null;
+  const end = (outcome: ActionResult): void => {
     if (isOver) return;
     isOver = true;
+    const result = withFetched(outcome, fetched);
     const { kind, server: acted } = action;
     if (requester === null) context.feed(host, { kind: 'performed', action: kind, server: acted, result });
     else context.feed(host, { kind: 'performedFor', requester, server: acted, result });
@@ -93,7 +97,7 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
       else execute();
     });
   if (action.kind === 'promote' && action.source !== undefined) {
-    fetchWrites(cluster, host, { successor: server, source: serverOf(cluster, action.source) });
+    fetched = fetchWrites(cluster, host, { successor: server, source: serverOf(cluster, action.source) });
     return context.later(host, delayMs + WITNESS_POLL_MS, send);
   }
   const witnesses = action.kind === 'promote' ? (action.witnesses ?? 0) : 0;
@@ -108,17 +112,32 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
   });
 }
 
-/** Models `fetchWrites` of src/monitor/gather-writes.ts. As in Redis, the source first becomes a fenced master. */
-function fetchWrites(cluster: Cluster, host: Host, servers: Record<'successor' | 'source', ModelServer>): void {
-  const { successor, source } = servers;
+/**
+ * Models `fetchWrites` of src/monitor/gather-writes.ts. As in Redis, the source first becomes a fenced master.
+ *
+ * @returns the position of the source; null if it does not respond
+ */
+function fetchWrites(
+  cluster: Cluster,
+  host: Host,
+  { successor, source }: Record<'successor' | 'source', ModelServer>,
+): Position | null {
   const responds = ({ isUp, isHung, n }: ModelServer): boolean => isUp && !isHung && cluster.network.reaches(host.n, n);
-  if (!responds(source)) return;
+  if (!responds(source)) return null;
   if (cluster.configOf(host.monitor).actsFrom !== 'own-host') source.promote({ unfences: false, isReturn: true });
   const { offset } = successor.position;
   const isBehind = offset < source.position.offset && commonOffset(successor.stream, source.stream) === offset;
-  if (!responds(successor) || !isBehind) return;
-  successor.follow(source.id);
-  if (cluster.network.reaches(successor.n, source.n)) successor.catchUp(source.stream);
+  if (responds(successor) && isBehind) {
+    successor.follow(source.id);
+    if (cluster.network.reaches(successor.n, source.n)) successor.catchUp(source.stream);
+  }
+  return source.position;
+}
+
+/** As `promote` of src/monitor/server-action.ts does. */
+function withFetched(result: ActionResult, fetched: Position | null): ActionResult {
+  if (!result.isDone || result.position === null || fetched === null) return result;
+  return { ...result, position: completed(result.position, fetched) };
 }
 
 interface WitnessGoal {
