@@ -55,6 +55,8 @@ export interface GroupStateChange {
   readonly next?: Membership | null;
   /** If omitted, retained for as long as that server is the master. */
   readonly forced?: ServerId | undefined;
+  /** If omitted, retained for as long as the master is the same. */
+  readonly firstPosition?: Position | undefined;
   /** Settings that it omits are unchanged. */
   readonly amendment?: Amendment;
 }
@@ -66,6 +68,8 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
   const isSame = groupState !== null && groupState.master === change.master && isSameOrder(order, groupState.order);
   const isSameTenure = change.phase !== 'promoting' && change.master === groupState?.forced;
   const forced = isSameTenure ? change.master : change.forced;
+  const firstPosition =
+    change.firstPosition ?? (change.master === groupState?.master ? groupState.firstPosition : undefined);
   return {
     epoch,
     version: (groupState?.version ?? 0) + 1,
@@ -78,6 +82,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
     pause: change.pause === undefined ? currentPause(state) : change.pause,
     next: change.next === undefined ? (groupState?.next ?? null) : change.next,
     ...(forced === undefined ? {} : { forced }),
+    ...(firstPosition === undefined ? {} : { firstPosition }),
     ...settingsAfter(state, change),
     ...soleVoterAfter(state, change),
     ...shortLivedAfter(state, change),

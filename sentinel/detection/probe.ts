@@ -427,7 +427,7 @@ function maybeAlertPeers(state: State, health: ServerHealth): void {
 
 /**
  * Adds all known ancestors to the reported position. A server may list only the nearest (Redis does), and this monitor
- * may have missed older ones, so the peers' views are used too.
+ * may have missed older ones, so the group state and the peers' views are used too.
  */
 function withAncestors(state: State, report: ServerReport): ServerReport {
   if (report.position === null) return report;
@@ -437,7 +437,8 @@ function withAncestors(state: State, report: ServerReport): ServerReport {
 
 /** Masters first: a replica reports the offset at which it switched lineage, which may precede the fork. */
 function knownPositions(state: State): readonly Position[] {
-  const masters: Position[] = state.record.highWaterMark === null ? [] : [state.record.highWaterMark];
+  const { highWaterMark, groupState } = state.record;
+  const masters = [groupState?.firstPosition ?? null, highWaterMark].filter((position) => position !== null);
   const others: Position[] = [];
   const add = ({ role, position }: Pick<View, 'role' | 'position'>): void => {
     if (position !== null) (role === 'master' ? masters : others).push(position);

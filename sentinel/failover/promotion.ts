@@ -59,10 +59,12 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
+  const hasSource = task.kind === 'failover' && task.source !== undefined;
   const groupState = nextGroupState(state, leadership.epoch, {
     phase: 'stable',
     master: target,
     target: null,
+    firstPosition: hasSource ? (event.position ?? undefined) : undefined,
     ...order,
   });
   const settling = proceedWriting(state, leadership, 'committing', groupState);

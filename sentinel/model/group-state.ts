@@ -1,6 +1,7 @@
 // The group state that the monitors agree on, with its ordering and validation.
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
+import type { Position } from './report.js';
 
 /**
  * The agreed record of a group, a register that only the leader of `epoch` writes.
@@ -37,6 +38,11 @@ export interface GroupState extends Amendment {
    * that it is missing, in lineages that cannot be compared with its own.
    */
   readonly forced?: ServerId | undefined;
+  /**
+   * The master's position at its promotion, if it fetched writes from a source; absent otherwise. Both servers began a
+   * lineage then, and only the leader saw how the source's lineage descends from the old master's.
+   */
+  readonly firstPosition?: Position | undefined;
   /**
    * Consecutive masters that failed before proving stable, oldest first; at most `MAX_SHORT_LIVED`, absent if none.
    * Ignored once the current master has proven stable.

@@ -33,6 +33,7 @@ const groupState = z.strictObject({
   pause: z.nullable(pause),
   next: z.nullable(membership),
   forced: z.optional(SERVER),
+  firstPosition: z.optional(position),
   failed: z.optional(z.strictObject({ server: SERVER, by: MONITOR, atUnixMs: TIME_MS })),
   shortLived: z.optional(z.array(SERVER)),
   soleVoter: z.optional(MONITOR),

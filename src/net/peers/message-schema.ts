@@ -60,6 +60,7 @@ const groupState: z.ZodMiniType<GroupState> = z.object({
   pause: z.nullable(pause),
   next: z.nullable(z.object({ order: list(server), voters: list(monitor), former })),
   forced: z.optional(server),
+  firstPosition: z.optional(position),
   failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
   shortLived: z.optional(list(server)),
   soleVoter: z.optional(monitor),

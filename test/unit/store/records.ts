@@ -19,6 +19,7 @@ export function record(promised: number): DurableRecord {
       former: [{ monitor: monitorId('10.0.0.9:26379'), server: null, atUnixMs: 1_700_000_000_000 }],
       next: null,
       pause: null,
+      firstPosition: { lineage: 'abc', offset: 7, ancestors: [] },
       sinceUnixMs: 1_700_000_000_000.5,
     },
     highWaterMark: { lineage: 'abc', offset: 2 ** 50, ancestors: [{ lineage: 'def', forkOffset: 7 }] },

@@ -34,6 +34,7 @@ const groupState = fc.record({
   ...members,
   pause: orNull(fc.record({ forMs: count, untilUnixMs: timeMs, reason: text })),
   next: orNull(fc.record(members)),
+  firstPosition: position,
   sinceUnixMs: timeMs,
 });
 const view = fc.record({
