@@ -1,6 +1,6 @@
 // Asks the operator a question on the terminal.
 
-import { createInterface } from 'node:readline/promises';
+import { createInterface } from 'node:readline';
 import type { Io } from './io.js';
 
 /** False without a terminal, and at the end of the input. */
@@ -13,8 +13,9 @@ export async function ask(io: Io, question: string): Promise<string | null> {
   const terminal = io.openTerminal?.() ?? null;
   if (terminal === null) return null;
   const lines = createInterface({ input: terminal.input, output: terminal.output });
-  const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
-  const answer = await Promise.race([lines.question(`${question} `).catch(() => ''), ended]);
+  const answer = await new Promise<string>((resolve) => {
+    lines.once('close', () => resolve('')).question(`${question} `, resolve);
+  });
   lines.close();
   return answer.trim();
 }
