@@ -1,6 +1,7 @@
 // The core's public interface. The shell imports nothing else from this folder.
 
 export type { Action, ActionResult, DelegatedAction, LastResort, Requester, ServerAction } from './model/action.js';
+export { withFetchedAncestry } from './model/action.js';
 export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';

@@ -1,6 +1,6 @@
 // Executes the core's server actions through the engine, the fencer and lost and found.
 
-import { completed, type Action, type ActionResult, type Effect } from '../../sentinel/index.js';
+import { withFetchedAncestry, type Action, type ActionResult, type Effect } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
@@ -63,9 +63,7 @@ async function promote(
     witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
   if (shortfall !== null) return { isDone: false, reason: shortfall };
   const result = await server.promote({ timeoutMs, unfences: unfences || fencer === null, isReturn });
-  if (!result.isDone || result.position === null || fetched === null) return result;
-  // The successor has changed its lineage twice, and only the source knows where the old master's lineage ends.
-  return { ...result, position: completed(result.position, fetched) };
+  return withFetchedAncestry(result, fetched);
 }
 
 function saveDivergedWrites(

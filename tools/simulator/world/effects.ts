@@ -2,9 +2,9 @@
 
 import {
   actionTimeoutMs,
-  completed,
   minReplicas,
   waivedReplicas,
+  withFetchedAncestry,
   type ActionResult,
   type Requester,
   type Effect,
@@ -70,7 +70,7 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
   const end = (outcome: ActionResult): void => {
     if (isOver) return;
     isOver = true;
-    const result = withFetched(outcome, fetched);
+    const result = withFetchedAncestry(outcome, fetched);
     const { kind, server: acted } = action;
     if (requester === null) context.feed(host, { kind: 'performed', action: kind, server: acted, result });
     else context.feed(host, { kind: 'performedFor', requester, server: acted, result });
@@ -132,12 +132,6 @@ function fetchWrites(
     if (cluster.network.reaches(successor.n, source.n)) successor.catchUp(source.stream);
   }
   return source.position;
-}
-
-/** As `promote` of src/monitor/server-action.ts does. */
-function withFetched(result: ActionResult, fetched: Position | null): ActionResult {
-  if (!result.isDone || result.position === null || fetched === null) return result;
-  return { ...result, position: completed(result.position, fetched) };
 }
 
 interface WitnessGoal {
