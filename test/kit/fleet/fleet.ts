@@ -14,6 +14,7 @@ import { ROOT } from '../../../tools/root.js';
 import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ts } from '../process/programs.js';
+import { exitStatusOf } from '../run-command.js';
 import { waitFor } from '../wait-for.js';
 
 export const HOSTS = [1, 2, 3] as const;
@@ -135,9 +136,7 @@ export class Fleet {
   exec(n: number, words: readonly string[]): Promise<{ code: number; said: string }> {
     const [command = '', ...args] = [...this.inside(n), ...words];
     return new Promise((resolve) => {
-      execFile(command, args, (error, stdout, stderr) =>
-        resolve({ code: error === null ? 0 : Number(error.code), said: stdout + stderr }),
-      );
+      execFile(command, args, (error, stdout, stderr) => resolve({ code: exitStatusOf(error), said: stdout + stderr }));
     });
   }
 

@@ -3,6 +3,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { ROOT } from '../../../../tools/root.js';
+import { exitStatusOf } from '../../run-command.js';
 import type { LabHost } from './lab-host.js';
 
 export const BIN = join(ROOT, 'bin');
@@ -18,7 +19,7 @@ export function tsOn(host: Host, ...args: string[]): Promise<{ code: number; std
   const [command, ...words] = tsCommand(host, args);
   return new Promise((resolve) => {
     execFile(command, words, { maxBuffer: 1 << 28 }, (error, stdout, stderr) =>
-      resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
+      resolve({ code: exitStatusOf(error), stdout, stderr }),
     );
   });
 }
