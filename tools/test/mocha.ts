@@ -77,6 +77,8 @@ const MOCHA = 'node_modules/mocha/bin/mocha.js';
 const SETTINGS = '.mocharc.json';
 const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
+/** An unhandled rejection ends a monitor. Mocha ignores one, unless Node raises it as an uncaught exception. */
+const NODE_FLAGS = ['--enable-source-maps', '--unhandled-rejections=strict'];
 /** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
 const V8_FLAGS = [
   '--min-semi-space-size=16',
@@ -139,7 +141,8 @@ function makeDirectory(): string {
   mkdirSync(join(directory, 't'));
   // Compiled tests need no tsx. With any option for Node, mocha would start another process, without the flags of `node`.
   const settings = z.looseObject({}).parse(JSON.parse(readFileSync(join(ROOT, SETTINGS), 'utf8')));
-  writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, import: undefined }));
+  const forNode = { import: undefined, 'unhandled-rejections': undefined };
+  writeFileSync(join(directory, SETTINGS), JSON.stringify({ ...settings, ...forNode }));
   return directory;
 }
 
@@ -201,14 +204,7 @@ function commandFor(session: Session, files: readonly string[]): CommandLine {
     ...flags,
     ...jobs,
   ];
-  const command = [
-    ...node,
-    '--enable-source-maps',
-    ...mocha,
-    '--grep',
-    titles,
-    ...files.map(compiled.moduleOf),
-  ] as const;
+  const command = [...node, ...NODE_FLAGS, ...mocha, '--grep', titles, ...files.map(compiled.moduleOf)] as const;
   return mode === 'isolated' ? [ISOLATE, ...command] : command;
 }
 

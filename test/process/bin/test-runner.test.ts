@@ -49,6 +49,14 @@ describe('mocha under the test runner', () => {
     });
   }
 
+  for (const mode of ['serial', 'parallel'] as const) {
+    it(`fails a test that leaves a rejection unhandled, in the mode ${mode}`, async () => {
+      const a = `it('a', (done) => { Promise.reject(new Error('lost')); setTimeout(done, 100); });`;
+      const { tally } = await run({ a, b: `it('b', () => {});` }, mode);
+      expect(tally.failures.map(({ title }) => title)).to.deep.equal(['a']);
+    });
+  }
+
   for (const [what, source, failure] of [
     ['passes if its tests pass', `describe('a', () => { it('passes', () => {}); });`, null],
     ['fails if a file cannot be loaded', `throw new Error('no');`, 'exit status 1'],
