@@ -2,9 +2,10 @@
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
+import { usableProcessors } from '../processors.js';
 import { ROOT } from '../root.js';
 import { failedSeed } from './by-seeds.js';
 import { failedTest } from './by-tests.js';
@@ -19,7 +20,7 @@ const { only, by, ...seeds } = new Command('npm run mutants --')
   .addOption(new Option('--by <detector>', 'only the unit tests, or only the simulator').choices(['tests', 'seeds']))
   .option('--seeds <count>', 'seeds per mutant', Number, 1000)
   .option('--from <seed>', 'the first seed', Number, Math.floor(Math.random() * 1e9))
-  .option('--jobs <count>', 'number of parallel simulations', Number, availableParallelism())
+  .option('--jobs <count>', 'number of parallel simulations', Number, usableProcessors())
   .parse()
   .opts<{ only?: RegExp; by?: string; seeds: number; from: number; jobs: number }>();
 

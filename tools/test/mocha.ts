@@ -12,10 +12,11 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { toError } from '../../src/platform/errors.js';
+import { usableProcessors } from '../processors.js';
 import { ROOT } from '../root.js';
 import { compile, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
@@ -194,7 +195,7 @@ function combine(results: readonly Result[], batches: readonly (readonly string[
 function commandFor(session: Session, files: readonly string[]): CommandLine {
   const { node = [process.execPath, ...V8_FLAGS], flags = [], mode, isShort, grep = '', compiled, directory } = session;
   const titles = `^${isShort ? '(?![^]*@long)' : ''}[^]*(?:${grep})`;
-  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(availableParallelism())] : [];
+  const jobs = mode === 'parallel' ? ['--parallel', '--jobs', String(usableProcessors())] : [];
   const mocha = [
     MOCHA,
     '--config',

@@ -1,8 +1,9 @@
 // Runs jobs at the same time, as many as the machine has processor time for. Tests of real servers mostly wait, but their
 // leases would expire on an overloaded machine.
 
-import { availableParallelism, cpus, getPriority } from 'node:os';
+import { cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { usableProcessors } from '../processors.js';
 
 export interface Capacity {
   /** This many jobs run however busy the machine is. */
@@ -25,7 +26,7 @@ export class Pool {
   readonly #capacity: Capacity;
   #running = 0;
 
-  constructor(capacity: Capacity = { least: 2, processors: availableParallelism(), hasRoom }) {
+  constructor(capacity: Capacity = { least: 2, processors: usableProcessors(), hasRoom }) {
     this.#capacity = capacity;
   }
 

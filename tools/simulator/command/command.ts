@@ -1,12 +1,12 @@
 // `npm run simulate`: parses the options, and runs random worlds or the exhaustive search.
 
-import { availableParallelism } from 'node:os';
 import { Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { rate } from './report.js';
 import { createProgress, PROGRAM, runSeeds, UNLIMITED, type Simulation } from './run-seeds.js';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
 import { AppError, EXIT } from '../../../src/platform/errors.js';
+import { usableProcessors } from '../../processors.js';
 import type { BreakableRule } from '../model/cluster.js';
 import { FENCES } from '../scenario/variants.js';
 import { shorten } from '../world/trace.js';
@@ -89,7 +89,7 @@ function toSimulation(flags: Flags): Simulation {
   return {
     from: seed ?? parseInteger('--from', flags.from, [0, UNLIMITED]) ?? 1,
     seeds: seed === null ? (parseInteger('--seeds', flags.seeds, [1, 10_000_000]) ?? 100) : 1,
-    jobs: parseInteger('--jobs', flags.jobs, [1, 64]) ?? availableParallelism(),
+    jobs: parseInteger('--jobs', flags.jobs, [1, 64]) ?? usableProcessors(),
     scenario,
     rules: new Set(without?.map(parseRule)),
     stopsAtViolation: flags.stop === true,
