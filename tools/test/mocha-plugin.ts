@@ -18,6 +18,12 @@ config.truncateThreshold = 1000;
 if (process.env['SHORT_TESTS'] === '1') fc.configureGlobal({ seed: 1 });
 
 const tally = openSync(process.env['TALLY_FILE'] ?? '/dev/null', 'a');
+// A worker of --parallel has no handler after its file has ended, and mocha replaces it silently if it crashes then.
+process.on('uncaughtExceptionMonitor', (error) => {
+  if (process.listenerCount('uncaughtException') === 0)
+    write({ kind: 'failed', title: 'after the last test of a file', error: inspect(error) });
+});
+
 const { prototype } = Mocha.Runner;
 const run = Reflect.get(prototype, 'run');
 

@@ -57,6 +57,16 @@ describe('mocha under the test runner', () => {
     });
   }
 
+  it('fails if a worker crashes after its file has ended', async () => {
+    // The other file keeps the run alive. With one processor both files share a worker, and that test fails instead.
+    const a = `it('a', () => {
+      process.on('uncaughtExceptionMonitor', () => fs.writeFileSync(process.env.SHARED + '/crashed', ''));
+      setTimeout(() => Promise.reject(new Error('late')), 200);
+    });`;
+    const b = `it('b', async () => { while (!fs.existsSync(process.env.SHARED + '/crashed')) await new Promise((go) => setTimeout(go, 20)); });`;
+    expect((await run({ a, b }, 'parallel')).tally.failures[0]?.error).to.include('late');
+  });
+
   for (const [what, source, failure] of [
     ['passes if its tests pass', `describe('a', () => { it('passes', () => {}); });`, null],
     ['fails if a file cannot be loaded', `throw new Error('no');`, 'exit status 1'],
