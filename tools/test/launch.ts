@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { descendantsOf, killAll } from './descendants.js';
 import type { CommandLine } from './suites.js';
 
 export interface LaunchOptions {
@@ -13,6 +14,11 @@ export interface LaunchOptions {
   readonly output?: number;
   /** Receives standard error instead. */
   readonly onStderr?: (text: string) => void;
+  /**
+   * Whether an interruption also ends the processes that have left the group, such as the servers of a test. It is off by
+   * default, because a killed package manager would leave the machine half configured.
+   */
+  readonly killsDescendants?: boolean;
 }
 
 /** Less than the 30 s after which `.ci/run` kills the runner. */
@@ -26,7 +32,7 @@ const POLL_MS = 50;
  * @returns null if the command exited with status 0, and otherwise how it ended. It never rejects.
  */
 export async function launch([program, ...args]: CommandLine, options: LaunchOptions): Promise<string | null> {
-  const { cwd, stop, env, output = 'inherit', onStderr } = options;
+  const { cwd, stop, env, output = 'inherit', onStderr, killsDescendants = false } = options;
   if (stop.aborted) return 'interrupted';
   const child = spawn(program === 'node' ? process.execPath : program, args, {
     cwd,
@@ -37,7 +43,10 @@ export async function launch([program, ...args]: CommandLine, options: LaunchOpt
   if (onStderr !== undefined) child.stderr?.setEncoding('utf8').on('data', onStderr);
   let groupEnded = Promise.resolve();
   const interrupt = (): void => {
-    if (child.pid !== undefined) groupEnded = endGroup(child.pid);
+    if (child.pid === undefined) return;
+    // They are listed before the signal, because a process is no longer a descendant when its parent has exited.
+    const descendants = killsDescendants ? descendantsOf(child.pid) : [];
+    groupEnded = endGroup(child.pid).then(() => killAll(descendants));
   };
   stop.addEventListener('abort', interrupt);
   const failure = await new Promise<string | null>((resolve) => {

@@ -9,7 +9,7 @@ import { inspect } from 'node:util';
 import { config } from 'chai';
 import fc from 'fast-check';
 import Mocha from 'mocha';
-import { killDescendants } from './descendants.js';
+import { descendantsOf, killAll } from './descendants.js';
 import type { TallyLine } from './mocha.js';
 
 // By default, a failed assertion shows only 40 characters of a value, such as the output of a command.
@@ -69,9 +69,9 @@ function write(line: TallyLine): void {
 
 /**
  * A signal runs no `after` hook, and by default no `exit` handler either. This runs the kit's handlers, and then kills
- * the servers and monitors that remain: they have process groups of their own, which the signal does not reach.
+ * the servers and monitors that remain, including those that started after `launch` had listed them.
  */
 function cleanUp(): void {
-  process.once('exit', killDescendants);
+  process.once('exit', () => killAll(descendantsOf(process.pid)));
   process.exit(130);
 }

@@ -153,7 +153,8 @@ async function runBatch(session: Session, files: readonly string[], prefix: stri
   const [tallyFile, timesFile] = [`${prefix}.tally`, `${prefix}.times`];
   const isIsolated = mode === 'isolated';
   const isolation = isIsolated ? { TIMES_FILE: timesFile, TMPDIR: join(directory, 't') } : {};
-  const launching = { ...options, env: { ...options.env, ...isolation, TALLY_FILE: tallyFile } };
+  const env = { ...options.env, ...isolation, TALLY_FILE: tallyFile };
+  const launching = { ...options, env, killsDescendants: true };
   const command = commandFor(session, files);
   const exit = await (isSideBySide(mode)
     ? launchBeside(command, launching, { files, prefix })

@@ -101,6 +101,17 @@ describe('mocha under the test runner', () => {
     await waitFor('the end of the server', () => readProcStat(Number(read('server'))) === null);
   });
 
+  it('leaves no process when it is interrupted before a file has loaded', async () => {
+    const a = `const { pid } = spawn('sleep', ['100'], { detached: true, stdio: 'ignore' });
+      fs.writeFileSync(process.env.SHARED + '/server', String(pid));
+      await new Promise(() => {});`;
+    const stop = new AbortController();
+    const running = run({ a, b: `it('b', () => {});` }, 'parallel', stop.signal);
+    await waitFor('the server', () => existsSync(at('server')), 50_000).finally(() => stop.abort());
+    await running;
+    await waitFor('the end of the server', () => readProcStat(Number(read('server'))) === null);
+  });
+
   it('gives an isolated file all ports, and leaves no process, namespace, mount or file of it after an interruption', async () => {
     const server = createServer().listen(6379, '127.0.0.1');
     const a = `describe('a', () => {
