@@ -46,7 +46,7 @@ export class AddressAssignment {
     this.#options = options;
     this.wanted = options.wanted;
     this.#announcer = new Announcer({ timers: options.timers, announce: (index) => this.#announce(index) });
-    const isHeld = () => this.#held !== null;
+    const isHeld = () => this.#isClaimValid();
     this.#detector = new ConflictDetector({ ...options, isHeld, onPeer: () => this.#announcer.start() });
     this.#stopWatching = options.link.watch((change) => this.#onChange(change));
   }
@@ -234,14 +234,18 @@ export class AddressAssignment {
   async #restore(hasExpired: boolean): Promise<void> {
     const { link, timers } = this.#options;
     // An interface loses its IPv6 addresses when it goes down. They are restored once it is up.
-    if (interfaceProblemOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0))
-      return;
+    if (interfaceProblemOf(this.wanted, link.readState()) !== null || !this.#isClaimValid()) return;
     const isByWatchdog = timers.nowMs() - this.#lateAtMs < WATCHDOG_REPORT_MS;
     const failure = await this.#put(REPAIR_TIMEOUT_MS);
     if (failure === null && this.#held !== null) this.#announcer.start();
     if (hasExpired || isByWatchdog) return;
     const then = failure === null ? 'restored' : `it could not be restored: ${failure}`;
     this.#reportRepair(`was removed from this host by another program: ${then}; identify that program`);
+  }
+
+  /** A monitor that was stopped may read frames and changes before it has noticed that its claim has expired. */
+  #isClaimValid(): boolean {
+    return this.#held !== null && this.#options.timers.nowMs() < this.#held.untilMs;
   }
 
   #noteIfLate(): void {
@@ -260,7 +264,7 @@ export class AddressAssignment {
     const { link, timers } = this.#options;
     const { address } = this.wanted;
     const held = this.#held;
-    const isHeld = () => held !== null && held === this.#held && timers.nowMs() < held.untilMs;
+    const isHeld = () => held === this.#held && this.#isClaimValid();
     if (held === null || !isHeld()) return false;
     if (timers.nowMs() >= this.#assignedUntilMs) return true;
     const { mac, binding } = held;

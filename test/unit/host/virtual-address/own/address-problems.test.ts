@@ -112,6 +112,15 @@ describe('a virtual address with a problem', () => {
     expect((await settled(mover.report()))[0]?.problem).to.equal(null);
   });
 
+  it("is not reported if a monitor that was stopped beyond its claim reads the successor's announcement", async () => {
+    const { claim, link, mover, settled, timers, findings } = moverWith();
+    await claim(3900);
+    timers.advance(4000);
+    link.hear(frameOf(FOREIGN_MAC));
+    await turn();
+    expect([(await settled(mover.report()))[0]?.problem, findings]).to.deep.equal([null, []]);
+  });
+
   it('is announced again when its interface regains carrier', async () => {
     const { claim, link, timers, announced } = moverWith();
     await claim(3900);
