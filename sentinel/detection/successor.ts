@@ -269,13 +269,17 @@ export function canServe(state: State, server: ServerId): boolean {
   return canActOn(state, server) || healthOf(state, server).report?.role === 'master';
 }
 
-/** Whether every responsive server has reported since `sinceMs`, or the wait has timed out. */
+/**
+ * Whether every responsive server has reported since `sinceMs`, or the wait for it has timed out. The wait for a server
+ * that has joined since then begins when it joins.
+ */
 export function isSeenSince(state: State, sinceMs: number): boolean {
-  if (state.now - sinceMs >= positionWaitMs(state)) return true;
+  const overdueMs = state.now - positionWaitMs(state);
   const master = state.record.groupState?.master;
   return serversOf(state).every((server) => {
-    const health = healthOf(state, server);
-    return server === master || health.isDown || (health.reportedAtMs ?? -1) >= sinceMs;
+    const { isDown, reportedAtMs, watchedSinceMs } = healthOf(state, server);
+    if (server === master || isDown || (reportedAtMs ?? -1) >= sinceMs) return true;
+    return Math.max(sinceMs, watchedSinceMs) <= overdueMs;
   });
 }
 

@@ -13,7 +13,7 @@ import {
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
-import { emitEvent, type State } from '../state/state.js';
+import { emitEvent, type Peer, type State } from '../state/state.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 
 /** How each monitor that is present sees the server; this monitor's own view comes first. */
@@ -68,14 +68,22 @@ export function isReachableByMajority(state: State, server: ServerId): boolean {
 
 /**
  * Whether enough voters reach the server, or soon may. Just after a partition a voter is still waiting for lost
- * responses, so its view is not evidence against the server.
+ * responses, so its view is not evidence against the server. Nor is the lack of a view of a server that has just joined.
  */
 export function mayBeReachableByMajority(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
   return isEnough(state, (voter) => {
     const peer = state.peers.get(voter);
-    return reaching.has(voter) || (peer !== undefined && isNewlyLinked(state, peer));
+    return (
+      reaching.has(voter) || (peer !== undefined && (isNewlyLinked(state, peer) || isYetToProbe(state, peer, server)))
+    );
   });
+}
+
+/** Whether the peer is present, and has had neither a response from the server nor a reason to suspect it. */
+function isYetToProbe(state: State, peer: Peer, server: ServerId): boolean {
+  const view = peer.heartbeat?.views.find((each) => each.server === server);
+  return isLive(state, peer) && (view === undefined || (view.role === null && view.evidence === null));
 }
 
 /**

@@ -10,6 +10,8 @@ import { measured, type Recent } from './recent.js';
 /** What one monitor knows of one server from its own probes. Times are monotonic ms. */
 export interface ServerHealth {
   readonly server: ServerId;
+  /** When this monitor began to probe the server. */
+  readonly watchedSinceMs: number;
   /** The last report; kept when the server stops responding. */
   report: ServerReport | null;
   /** Its position in the report before that one; null if unknown. */
@@ -92,6 +94,7 @@ export interface Progress {
 export function newHealth(server: ServerId, now: number): ServerHealth {
   return {
     server,
+    watchedSinceMs: now,
     report: null,
     earlierPosition: null,
     provenLineage: null,

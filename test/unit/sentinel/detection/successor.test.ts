@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { healthierSuccessor, successors } from '../../../../sentinel/detection/successor.js';
-import { Lab, S, at, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { healthierSuccessor, isSeenSince, successors } from '../../../../sentinel/detection/successor.js';
+import { Lab, S, at, groupStateOf, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
 const withoutMaster = (): Lab =>
@@ -20,6 +20,21 @@ describe('the successor of a failed master', () => {
     const lab = withoutMaster().cut(7);
     lab.link(7).hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
+  });
+
+  describe('with a server that has only just joined', () => {
+    const joined = (): Lab => withoutMaster().learn(7, groupStateOf({ version: 2, order: [5, 6, 7, 8].map(S) }));
+
+    it('is chosen only after that server has reported, however long the master has been lost', () => {
+      const lab = joined();
+      expect(isSeenSince(lab.state, lab.now - 1000)).to.equal(false);
+      expect(isSeenSince(lab.see(8, reportOf('replica')).state, lab.now - 1000)).to.equal(true);
+    });
+
+    it('is that server if it has more data, although no other voter has probed it yet', () => {
+      const lab = joined().see(8, reportOf('replica', { position: at(1200) }));
+      expect(successors(lab.state)[0]).to.equal(S(8));
+    });
   });
 });
 
