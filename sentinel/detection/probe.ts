@@ -425,14 +425,17 @@ function maybeAlertPeers(state: State, health: ServerHealth): void {
   sendAll(state, { kind: 'probeRequest', server: health.server });
 }
 
-/**
- * Adds all known ancestors to the reported position. A server may list only the nearest (Redis does), and this monitor
- * may have missed older ones, so the group state and the peers' views are used too.
- */
 function withAncestors(state: State, report: ServerReport): ServerReport {
-  if (report.position === null) return report;
-  const position = knownPositions(state).reduce(completed, report.position);
+  const position = withKnownAncestors(state, report.position);
   return position === report.position ? report : { ...report, position };
+}
+
+/**
+ * Adds all known ancestors to a position that a server has reported. A server may list only the nearest (Redis does),
+ * and this monitor may have missed older ones, so the group state and the peers' views are used too.
+ */
+export function withKnownAncestors(state: State, position: Position | null): Position | null {
+  return position && knownPositions(state).reduce(completed, position);
 }
 
 /** Masters first: a replica reports the offset at which it switched lineage, which may precede the fork. */

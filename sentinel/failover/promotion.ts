@@ -16,7 +16,7 @@ import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/suc
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { maybeReportLoss } from '../detection/high-water-mark.js';
-import { probeNow } from '../detection/probe.js';
+import { probeNow, withKnownAncestors } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/event.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { wantedSoleVoter } from '../members/fixed-master.js';
@@ -50,25 +50,27 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   const { task } = leadership;
   const target = masterAfter(task);
   emitEvent(state, { kind: 'serverPromoted', server: target });
+  const position = withKnownAncestors(state, event.position);
   // PostgreSQL drops a partial record when it is promoted, so the earlier position counts too.
   const before = healthOf(state, target).report?.position ?? null;
-  const isSame = before !== null && event.position !== null && sharedLineage(before, event.position) !== null;
+  const isSame = before !== null && position !== null && sharedLineage(before, position) !== null;
   if (task.kind === 'failover') {
     includeSource(state, task.source);
-    maybeReportLoss(state, target, [event.position, isSame ? before : null]);
+    maybeReportLoss(state, target, [position, isSame ? before : null]);
   }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
-  const hasSource = task.kind === 'failover' && task.source !== undefined;
+  // A leader that resumes a promotion does not know whether its predecessor named a source.
+  const mayHaveFetched = task.kind === 'failover' && (task.source !== undefined || task.cause === 'resumed');
   const groupState = nextGroupState(state, leadership.epoch, {
     phase: 'stable',
     master: target,
     target: null,
-    firstPosition: hasSource ? (event.position ?? undefined) : undefined,
+    firstPosition: mayHaveFetched ? (position ?? undefined) : undefined,
     ...order,
   });
   const settling = proceedWriting(state, leadership, 'committing', groupState);
-  state.record = { ...state.record, highWaterMark: event.position };
+  state.record = { ...state.record, highWaterMark: position };
   state.votedHighWaterMark = null;
   return settling;
 }

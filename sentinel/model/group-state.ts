@@ -39,8 +39,8 @@ export interface GroupState extends Amendment {
    */
   readonly forced?: ServerId | undefined;
   /**
-   * The master's position at its promotion, if it fetched writes from a source; absent otherwise. Both servers began a
-   * lineage then, and only the leader saw how the source's lineage descends from the old master's.
+   * The master's position at its promotion, if it may have fetched writes from a source; absent otherwise. Both servers
+   * began a lineage then, and only the leader saw how the source's lineage descends from the old master's.
    */
   readonly firstPosition?: Position | undefined;
   /**

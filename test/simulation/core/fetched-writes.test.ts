@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../sentinel/index.js';
-import { writableServers } from '../../../tools/simulator/model/group-health.js';
-import type { World } from '../../../tools/simulator/world/world.js';
-import { formedWorld } from '../../kit/worlds/world-steps.js';
+import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const [COMMON, FETCHED] = [5000, 100];
 
 // The source and the successor each begin a lineage, and Redis names only the nearest ancestor of its own.
 describe('a successor that has fetched the writes of another replica', () => {
-  for (const [what, settings] of [
-    ['with leases', { lease }],
-    ['without leases', {}],
+  for (const [what, settings, doesLeaderDie] of [
+    ['with leases', { lease }, false],
+    ['without leases', {}, false],
+    ['if the leader dies before it learns of the promotion', {}, true],
   ] as const) {
     it(`is not taken for a master that has lost its data, ${what}`, () => {
       const alarms: string[] = [];
@@ -21,7 +21,15 @@ describe('a successor that has fetched the writes of another replica', () => {
         if (event.kind === 'writesLost' || (event.kind === 'serverDown' && event.server === world.server(6).id))
           alarms.push(event.kind);
       };
-      const world: World = formedWorld({ settings, watch: [() => ({ onEffect })] });
+      let isLeaderDoomed = doesLeaderDie;
+      const afterEvent = (): void => {
+        const leader = [5, 6, 7].find((n) => world.host(n).state?.leadership.state === 'promoting');
+        if (!isLeaderDoomed || leader === undefined || world.server(6).role !== 'master') return;
+        isLeaderDoomed = false;
+        world.kill(leader);
+      };
+      const world: World = new World({ settings, watch: [() => ({ onEffect, afterEvent })] });
+      world.runUntil('a healthy group', () => isHealthy(world));
       world.server(7).priority = 0;
       world.write(world.server(5), COMMON);
       world.run(3000);
@@ -29,8 +37,8 @@ describe('a successor that has fetched the writes of another replica', () => {
       world.write(world.server(5), FETCHED);
       world.run(2000);
       world.killServer(5);
-      world.run(3000);
-      expect(alarms).to.deep.equal([]);
+      world.run(12_000);
+      expect([alarms, isLeaderDoomed]).to.deep.equal([[], false]);
       expect(writableServers(world)).to.deep.equal([world.server(6).id]);
       expect(world.server(6).position.offset).to.equal(COMMON + FETCHED);
     });
