@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Timers } from '../../../src/platform/timers.js';
 import { runSimulator } from '../../../tools/simulator/command/command.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
@@ -36,6 +37,13 @@ describe('npm run simulate', () => {
       'reproduce with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
     );
     expect(trace.length).to.be.within(5, 61);
+  });
+
+  it('names the failed seeds in its progress', async () => {
+    let nowMs = 0;
+    const timers = { ...createManualTimers(), nowMs: () => (nowMs += 5000) };
+    const { stderr } = await simulateOn(timers, ['--seeds', '2', '--from', '7', '--without', 'persist-before-send']);
+    expect(stderr).to.match(/^1 of 2 seeds; violations in 7\n/);
   });
 
   it('prints a replay command with every option that affects the simulation', async () => {
@@ -88,14 +96,18 @@ describe('npm run simulate', () => {
   }
 });
 
-async function simulate(...words: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
+/** No time passes, so no progress is printed. */
+function simulate(...words: string[]): ReturnType<typeof simulateOn> {
+  return simulateOn(createManualTimers(), words);
+}
+
+async function simulateOn(timers: Timers, words: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   let [stdout, stderr] = ['', ''];
   const io = {
     stdout: { write: (text: string) => (stdout += text) },
     stderr: { write: (text: string) => (stderr += text) },
     env: {},
-    // No time passes, so no progress is printed.
-    timers: createManualTimers(),
+    timers,
   };
   const code = await runSimulator(words, io);
   return { code, stdout, stderr };

@@ -34,6 +34,12 @@ export function renderFailedSeeds({ failedSeeds, violations }: Totals): string |
   return `failed seeds: ${failedSeeds.map(({ seed, rule }) => `${seed} (${rule})`).join(', ')}${more}`;
 }
 
+/** Names the failed seeds, so that they can be examined while a long run continues. */
+export function renderProgress(done: number, total: number, failed: readonly { readonly seed: number }[]): string {
+  const outcome = failed.length === 0 ? 'no violation' : `violations in ${failed.map(({ seed }) => seed).join(', ')}`;
+  return `${done} of ${total} seeds; ${outcome}`;
+}
+
 /** Omits the trace. */
 export function totalsDocument(totals: Totals): object {
   const { first, ...counts } = totals;

@@ -8,7 +8,7 @@ import { inlineRunner } from '../runners.js';
 import { startRunners } from '../threads.js';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
-import { renderFailedSeeds, renderTotals, renderViolation, totalsDocument } from './report.js';
+import { renderFailedSeeds, renderProgress, renderTotals, renderViolation, totalsDocument } from './report.js';
 
 export interface Simulation extends Omit<SimulateOptions, 'nowMs' | 'runners' | 'onSeed'> {
   readonly jobs: number;
@@ -47,8 +47,7 @@ async function runInThreads(io: Io, simulation: Simulation): Promise<Totals> {
   const count = Math.min(simulation.jobs, Math.ceil(simulation.seeds / BATCH_SEEDS));
   const runners = count > 1 ? await startRunners(count) : [inlineRunner()];
   const { nowMs, report } = createProgress(io);
-  const onSeed = ({ seeds, violations }: Totals): void =>
-    report(`${seeds} of ${simulation.seeds} seeds; ${violations} violations`);
+  const onSeed = ({ seeds, failedSeeds }: Totals): void => report(renderProgress(seeds, simulation.seeds, failedSeeds));
   try {
     return await simulate({ ...simulation, nowMs, runners, onSeed });
   } finally {

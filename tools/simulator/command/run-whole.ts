@@ -4,6 +4,7 @@ import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
 import { EXIT } from '../../../src/platform/errors.js';
 import { runOperations } from '../whole/operations.js';
+import { renderProgress } from './report.js';
 import { createProgress, PROGRAM, type Simulation } from './run-seeds.js';
 
 /** Prints the report and returns the exit code. */
@@ -22,7 +23,7 @@ export async function runWhole(
     totals.faults += faults;
     if (isTraced && seed === from + seeds - 1) io.stderr.write(`${trace.join('\n')}\n`);
     if (violation !== null) violations.push({ seed, ...violation });
-    report(`${totals.seeds} of ${seeds} seeds; ${violations.length} violations`);
+    report(renderProgress(totals.seeds, seeds, violations));
   }
   const summary = `${totals.seeds} seeds; ${totals.commands} commands, of which ${totals.succeeded} succeeded; ${totals.faults} faults; ${violations.length} violations\n`;
   io.stdout.write(isJson ? renderJson({ ...totals, violations }) : summary);
