@@ -243,10 +243,11 @@ function maybeUnfence(state: State, server: ServerId): void {
 
 /**
  * Whether a restarted master, or a replica, has yet to report its data. Replicas resynchronize from an unfenced master,
- * which would overwrite newer data.
+ * which would overwrite newer data. After a suspension of this monitor, the last report may be that of a former process.
  */
 function isDataInDoubt(state: State, server: ServerId): boolean {
   const [{ guard }, health] = [state, healthOf(state, server)];
+  if (health.isForgotten) return true;
   return (guard.state === 'fenced' && health.loadingSinceMs !== null) || isComparisonDue(state, health, guard.sinceMs);
 }
 

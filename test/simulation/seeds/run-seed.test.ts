@@ -95,6 +95,7 @@ describe('a simulated world', () => {
     [504_136_650, MIXED, 'a master hangs soon after its predecessor did'],
     [614_000_144, MIXED, 'a paused host reconnects, and acknowledges old heartbeats'],
     [506_597_439, MIXED, 'the replica with the most writes joins a moment before the election'],
+    [259_239_318, MIXED, 'a fixed master restarts with old data while its monitor is suspended'],
     [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

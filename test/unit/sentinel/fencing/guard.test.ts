@@ -156,6 +156,14 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence')).to.have.length(0);
   });
 
+  it('unfences the master after a suspension only when it has responded, because it may have restarted', () => {
+    const lab = fencedMaster();
+    tick(lab.state, lab.now + 3000);
+    lab.meet().pass(50).grantLease();
+    expect([holdsLease(lab.state), lab.wanted('unfence')]).to.deep.equal([true, []]);
+    expect(lab.see(5, reportOf('master', { isFenced: true })).wanted('unfence')).to.have.length(1);
+  });
+
   it('assumes that a restarted server accepts writes, and fences it', () => {
     const lab = fencedMaster();
     lab.pass(10).see(5, reportOf('master', { instance: 'another process', isFenced: false }));
