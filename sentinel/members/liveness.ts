@@ -158,14 +158,14 @@ function onAck(liveness: Liveness, link: Link, seq: number): void {
   const ms = liveness.now - sentAtMs;
   // A suspended or partitioned peer acknowledges queued heartbeats, which says nothing about network latency.
   const hasWaited = link.silence !== null && sentAtMs < link.silence.endMs && link.silence.ms > QUEUED_FRACTION * ms;
-  if (!hasWaited && sentAtMs >= (liveness.stall?.endMs ?? sentAtMs)) link.trips = measured(link.trips, ms);
+  // Nor does a heartbeat from before a reconnection, or before a stall of this process.
+  const isCurrent = sentAtMs >= Math.max(link.changedAtMs, liveness.stall?.endMs ?? sentAtMs);
+  if (isCurrent && !hasWaited) link.trips = measured(link.trips, ms);
 }
 
 function onLinkChanged({ now }: Liveness, link: Link, isUp: boolean): void {
   endStandings(link);
-  // A heartbeat of the previous connection may have waited for any time.
-  const silence = { endMs: now, ms: Number.POSITIVE_INFINITY };
-  Object.assign(link, { isUp, received: null, activeAtMs: now, silence });
+  Object.assign(link, { isUp, received: null, changedAtMs: now, activeAtMs: now, silence: null });
 }
 
 /** How long the send time of a heartbeat is retained, awaiting its acknowledgement. */

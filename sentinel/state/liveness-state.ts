@@ -65,9 +65,11 @@ export interface Link {
   ackedAtMs: number;
   /** The latest round-trip times. */
   trips: Recent;
+  /** When the link last came up or went down. */
+  changedAtMs: number;
   /** When the peer last sent anything, or the link came up. */
   activeAtMs: number;
-  /** The last long time without a message from it, and when that ended. Infinite after a reconnection; null at first. */
+  /** The last long time without a message from it, and when that ended; null if this connection has had none. */
   silence: { readonly endMs: number; readonly ms: number } | null;
   load: Load;
   /** The count of withdrawals sent to the peer. */
@@ -125,6 +127,7 @@ export function linkTo({ links, firstCount, now }: Liveness, peer: MonitorId): L
     heardAtMs: Number.NEGATIVE_INFINITY,
     ackedAtMs: Number.NEGATIVE_INFINITY,
     trips: [],
+    changedAtMs: now,
     activeAtMs: now,
     silence: null,
     load: NO_LOAD,

@@ -96,6 +96,7 @@ describe('a simulated world', () => {
     [614_000_144, MIXED, 'a paused host reconnects, and acknowledges old heartbeats'],
     [506_597_439, MIXED, 'the replica with the most writes joins a moment before the election'],
     [259_239_318, MIXED, 'a fixed master restarts with old data while its monitor is suspended'],
+    [506_598_732, MIXED, 'a paused host stays silent after its link has changed, and acknowledges old heartbeats'],
     [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

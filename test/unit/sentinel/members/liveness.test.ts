@@ -198,6 +198,7 @@ describe('the local monitor of several masters', () => {
   for (const [when, resume] of [
     ['', (monitor: Monitor) => monitor],
     [' when it has reconnected', (monitor: Monitor) => monitor.link()],
+    [' when it stays silent after a reconnection', (monitor: Monitor) => monitor.link().pass(3000)],
   ] as const) {
     it(`does not mistake a suspended peer for a slow network${when}`, () => {
       const monitor = resume(holder().pass(15_000));
