@@ -1,6 +1,7 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
+import { leasableMaster } from '../detection/busy-master.js';
 import { probeNow } from '../detection/probe.js';
 import { hasManyGroups } from '../state/liveness-state.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
@@ -203,7 +204,7 @@ function isEpochSuperseded(state: State, groupState: GroupState): boolean {
   const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * (leaseInUse(state)?.lengthMs ?? 0);
   if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
-  return presentMaster(state) !== null && !shouldAbandon(state, groupState.master);
+  return leasableMaster(state) !== null && !shouldAbandon(state, groupState.master);
 }
 
 /** Such a voter is about to send its group state, which may name another master. */

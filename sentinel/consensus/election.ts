@@ -1,5 +1,6 @@
 // Leader election: requesting, granting and counting votes. README.md lists the voting rules.
 
+import { activityOf } from '../detection/activity.js';
 import { countAgreeing } from '../detection/verdict.js';
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
@@ -191,12 +192,13 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
 
 /**
  * Whether a new group state from the candidate would fail to restore the master. A fenced master gets its lease under a
- * group state of the latest epoch. An `unfence-failed` master may also be waiting for one, which only its local monitor
- * knows.
+ * group state of the latest epoch. An `unfence-failed` or suspended master may also be waiting for one, which only its
+ * local monitor knows.
  */
 function isUnrecoverableBy(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
-  return isUnusable(health) && (health.evidence !== 'unfence-failed' || localMonitorOf(state, master) !== candidate);
+  const mayAwaitLease = health.evidence === 'unfence-failed' || activityOf(state, master) === 'suspended';
+  return isUnusable(health) && !(mayAwaitLease && localMonitorOf(state, master) === candidate);
 }
 
 /** In `looking`, the monitor is only waiting for its turn. */

@@ -12,7 +12,7 @@ import type { State } from '../state/state.js';
 import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
-import { isAnswering, isReachable, successors } from './successor.js';
+import { isAnswering, isReachable, presentMaster, successors } from './successor.js';
 import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
@@ -32,6 +32,16 @@ export function isSpared(state: State, master: ServerId): boolean {
   if (!state.isOdown || !isFailoverAllowed(state)) return true;
   if (hasUnseenSuccessor(state, master)) return false;
   return process.isBlockable || maySuspend ? successors(state).length === 0 : !mayKill(state, master);
+}
+
+/**
+ * The master if a lease is all that it lacks; otherwise null. A master that this monitor has suspended cannot show by
+ * responding that it is fit, because only a lease lets it continue.
+ */
+export function leasableMaster(state: State): ServerId | null {
+  const master = state.record.groupState?.master;
+  const isHeldHere = master !== undefined && state.guard.process === 'suspended' && isSpared(state, master);
+  return isHeldHere ? master : presentMaster(state);
 }
 
 /** How far the next fence of the local server may go. */

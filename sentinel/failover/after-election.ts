@@ -26,6 +26,7 @@ import {
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
+import { leasableMaster } from '../detection/busy-master.js';
 import { masterDown, noReplica } from '../detection/force.js';
 import { currentPause, unchangedPause } from '../state/pause.js';
 import { forcedTarget, type Configuration, type Pause, type GroupState } from '../model/group-state.js';
@@ -212,7 +213,7 @@ function mayTakeWrites(state: State, master: ServerId): boolean {
  * lease: no voter promises one under an older epoch.
  */
 function confirmedMaster(state: State): ServerId | null {
-  return state.config.lease === null ? null : presentMaster(state);
+  return state.config.lease === null ? null : leasableMaster(state);
 }
 
 function failoverTo(state: State, target: ServerId | null, cause: 'master-down' | 'resumed'): Task | null {
