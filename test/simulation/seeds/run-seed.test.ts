@@ -97,6 +97,8 @@ describe('a simulated world', () => {
     [506_597_439, MIXED, 'the replica with the most writes joins a moment before the election'],
     [259_239_318, MIXED, 'a fixed master restarts with old data while its monitor is suspended'],
     [506_598_732, MIXED, 'a paused host stays silent after its link has changed, and acknowledges old heartbeats'],
+    [83_896_289, MIXED, 'a slow server executes a late promotion, and is suspended after the last fault'],
+    [83_896_491, MIXED, 'a master is suspended, and the leader that is elected finds no successor'],
     [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

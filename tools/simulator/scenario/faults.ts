@@ -189,11 +189,14 @@ export function repair(world: World): void {
 
 const OPERATOR_INTERVAL_MS = 1500;
 
-/** Follows the note about a suspended server that was replaced: an operator stops its clients, and lets it continue. */
+/**
+ * Follows the note about a suspended server that was replaced: an operator stops its clients, and lets it continue. A
+ * server that was slow may be suspended after the repair, while it works off its queue.
+ */
 function resumeSuspended(world: World): void {
-  const suspended = [...world.servers.values()].filter(({ isSuspended }) => isSuspended);
-  if (suspended.length === 0) return;
   world.scheduler.later(OPERATOR_INTERVAL_MS, () => {
+    const suspended = [...world.servers.values()].filter(({ isSuspended }) => isSuspended);
+    if (suspended.length === 0) return;
     const notes = snapshotsOf(world).flatMap((snapshot) => snapshot.notes);
     for (const server of suspended) {
       if (!notes.some((note) => note.kind === 'serverSuspended' && note.isReplaced && note.server === server.id))
