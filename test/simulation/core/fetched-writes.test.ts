@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import type { Effect } from '../../../sentinel/index.js';
-import { isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
-import { World } from '../../../tools/simulator/world/world.js';
+import { writableServers } from '../../../tools/simulator/model/group-health.js';
+import type { World } from '../../../tools/simulator/world/world.js';
+import { formedWorld } from '../../kit/worlds/world-steps.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const [COMMON, FETCHED] = [5000, 100];
@@ -22,14 +23,13 @@ describe('a successor that has fetched the writes of another replica', () => {
           alarms.push(event.kind);
       };
       let isLeaderDoomed = doesLeaderDie;
-      const afterEvent = (): void => {
+      const afterEvent = (world: World): void => {
         const leader = [5, 6, 7].find((n) => world.host(n).state?.leadership.state === 'promoting');
         if (!isLeaderDoomed || leader === undefined || world.server(6).role !== 'master') return;
         isLeaderDoomed = false;
         world.kill(leader);
       };
-      const world: World = new World({ settings, watch: [() => ({ onEffect, afterEvent })] });
-      world.runUntil('a healthy group', () => isHealthy(world));
+      const world: World = formedWorld({ settings, afterEvent, watch: [() => ({ onEffect })] });
       world.server(7).priority = 0;
       world.write(world.server(5), COMMON);
       world.run(3000);
@@ -37,7 +37,7 @@ describe('a successor that has fetched the writes of another replica', () => {
       world.write(world.server(5), FETCHED);
       world.run(2000);
       world.killServer(5);
-      world.run(12_000);
+      world.run(doesLeaderDie ? 12_000 : 3000);
       expect([alarms, isLeaderDoomed]).to.deep.equal([[], false]);
       expect(writableServers(world)).to.deep.equal([world.server(6).id]);
       expect(world.server(6).position.offset).to.equal(COMMON + FETCHED);
