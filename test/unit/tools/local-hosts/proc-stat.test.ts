@@ -3,14 +3,15 @@ import { parseProcStat, readProcStat } from '../../../../tools/local-hosts/proc-
 
 const statOf = (command: string, state: string) =>
   `42 (${command}) ${state} 1 42 42 0 -1 4194560 100 0 0 0 7 3 0 0 20 0 4 0 987654 1000 100 184467\n`;
+const STAT = { parentPid: 1, startTicks: 987654, cpuTicks: 10 };
 
 describe('proc stat', () => {
-  it('gives the start time and the CPU time', () => {
-    expect(parseProcStat(statOf('redis-server', 'S'))).to.deep.equal({ startTicks: 987654, cpuTicks: 10 });
+  it('gives the parent, the start time and the CPU time', () => {
+    expect(parseProcStat(statOf('redis-server', 'S'))).to.deep.equal(STAT);
   });
 
   it('works for a command name with spaces and parentheses', () => {
-    expect(parseProcStat(statOf('a) R 1 (b', 'S'))).to.deep.equal({ startTicks: 987654, cpuTicks: 10 });
+    expect(parseProcStat(statOf('a) R 1 (b', 'S'))).to.deep.equal(STAT);
   });
 
   it('treats a zombie process as gone', () => {
