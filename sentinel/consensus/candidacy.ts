@@ -271,7 +271,7 @@ function canHelp(state: State, cause: Cause): boolean {
   const isPromoted = isSeenPromoted(state, groupState.target);
   return (
     isPromoted ||
-    presentMaster(state) !== null ||
+    leasableMaster(state) !== null ||
     (groupState.phase === 'switchover' && isReachable(state, groupState.master))
   );
 }

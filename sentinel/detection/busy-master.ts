@@ -1,7 +1,7 @@
 // Decides what a local monitor does about a server that runs but does not respond. Its memory may hold the only copy of
 // some writes, so it is left alone unless a successor takes over, and killed only if nothing else can stop it.
 
-import { isHeardByOthers, isPresent, localMonitorOf, serversOf } from '../members/members.js';
+import { hasNewLink, isHeardByOthers, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import type { LastResort } from '../model/action.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
@@ -34,14 +34,19 @@ export function isSpared(state: State, master: ServerId): boolean {
   return process.isBlockable || maySuspend ? successors(state).length === 0 : !mayKill(state, master);
 }
 
-/**
- * The master if a lease is all that it lacks; otherwise null. A master that this monitor has suspended cannot show by
- * responding that it is fit, because only a lease lets it continue.
- */
+/** The master if a lease is all that it lacks; otherwise null. */
 export function leasableMaster(state: State): ServerId | null {
+  return strandedMaster(state) ?? presentMaster(state);
+}
+
+/**
+ * The master if this monitor has suspended it, and no server can replace it; otherwise null. It cannot show by responding
+ * that it is fit, because only a lease lets it continue. Just after a link change, a successor may be about to respond.
+ */
+export function strandedMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master;
-  const isHeldHere = master !== undefined && state.guard.process === 'suspended' && isSpared(state, master);
-  return isHeldHere ? master : presentMaster(state);
+  if (master === undefined || localActivity(state, healthOf(state, master)) !== 'suspended') return null;
+  return isFailoverAllowed(state) && (successors(state).length > 0 || hasNewLink(state)) ? null : master;
 }
 
 /** How far the next fence of the local server may go. */

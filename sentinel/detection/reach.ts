@@ -3,7 +3,7 @@
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isUnusable } from '../lease/lease.js';
-import { canLead, isNewlyLinked, localMonitorOf, needed, serversOf } from '../members/members.js';
+import { canLead, hasNewLink, localMonitorOf, needed, serversOf } from '../members/members.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -42,10 +42,6 @@ export function soleObserver(state: State, master: ServerId): MonitorId | null {
   const localMonitor = localMonitorOf(state, master);
   const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
   return seen === undefined || isUnreachable(seen.view) ? null : localMonitor;
-}
-
-function hasNewLink(state: State): boolean {
-  return [...state.peers.values()].some((peer) => isNewlyLinked(state, peer));
 }
 
 /**

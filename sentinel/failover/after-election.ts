@@ -129,7 +129,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   }
   const canFinish = !isUndone && (isPromoted || whyUnfit(state, groupState.target) === null);
   const target = canFinish ? groupState.target : chooseSuccessor(state, []);
-  const former = target === null ? presentMaster(state) : null;
+  const former = target === null ? leasableMaster(state) : null;
   const forced = forcedTarget(groupState);
   if (former === null && forced !== null && (target ?? forced) === forced && canServe(state, forced)) {
     return { ...lostMasterTask(forced), cause: 'resumed', isForced: true };

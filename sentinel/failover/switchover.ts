@@ -17,6 +17,7 @@ import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
+import { strandedMaster } from '../detection/busy-master.js';
 import { canServe, chooseSuccessor } from '../detection/successor.js';
 import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -137,12 +138,14 @@ export function onRolledBack(state: State, leadership: Underway): Underway {
 
 /**
  * The old master did not confirm the rollback. Retries, or promotes another server if it can no longer accept writes.
- * If no monitor can act on it but it is still a master, the rollback counts as complete.
+ * The rollback counts as complete if no monitor can act on the server but it is still a master, or if it is suspended
+ * and cannot be replaced.
  */
 export function onRollbackFailed(state: State, leadership: Underway): Underway | Idle {
   const { task } = leadership;
   const former = masterAfter(task);
-  if (!canActOn(state, former) && canServe(state, former)) return onRolledBack(state, leadership);
+  const isUnchanged = !canActOn(state, former) && canServe(state, former);
+  if (isUnchanged || strandedMaster(state) === former) return onRolledBack(state, leadership);
   if (task.kind === 'rollback' && !isOutOfLease(state, task.master)) return retryRollback(state, leadership, task);
   const { request } = task;
   const target = chooseSuccessor(state, []);

@@ -146,6 +146,10 @@ export function isNewlyLinked({ now, config }: State, { isLinked, linkChangedAtM
   return isLinked && now - (linkChangedAtMs ?? now) < config.downAfterMs;
 }
 
+export function hasNewLink(state: State): boolean {
+  return [...state.peers.values()].some((peer) => isNewlyLinked(state, peer));
+}
+
 /** How long a peer counts as present after a heartbeat. Its interval may be longer than this monitor's. */
 export function livenessMs({ periods }: State, { heartbeat }: Peer): number {
   return Math.max(periods.livenessMs, 3 * Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));

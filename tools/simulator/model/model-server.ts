@@ -180,7 +180,7 @@ export class ModelServer {
     this.isSuspended = true;
   }
 
-  /** SIGCONT, which does not help a process that hangs for another reason. */
+  /** SIGCONT. In this model, whatever else the process was busy with has ended meanwhile. */
   unsuspend(): void {
     if (!this.isSuspended) return;
     this.isSuspended = false;
