@@ -18,7 +18,7 @@ import type { Position } from '../model/report.js';
 import { endRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { strandedMaster } from '../detection/busy-master.js';
-import { canServe, chooseSuccessor } from '../detection/successor.js';
+import { canServe, chooseSuccessor, hasFreshReport } from '../detection/successor.js';
 import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -139,12 +139,12 @@ export function onRolledBack(state: State, leadership: Underway): Underway {
 /**
  * The old master did not confirm the rollback. Retries, or promotes another server if it can no longer accept writes.
  * The rollback counts as complete if no monitor can act on the server but it is still a master, or if it is suspended
- * and cannot be replaced.
+ * and cannot be replaced. A stale report proves nothing, because the previous leader may have demoted the server since.
  */
 export function onRollbackFailed(state: State, leadership: Underway): Underway | Idle {
   const { task } = leadership;
   const former = masterAfter(task);
-  const isUnchanged = !canActOn(state, former) && canServe(state, former);
+  const isUnchanged = !canActOn(state, former) && canServe(state, former) && hasFreshReport(state, former);
   if (isUnchanged || strandedMaster(state) === former) return onRolledBack(state, leadership);
   if (task.kind === 'rollback' && !isOutOfLease(state, task.master)) return retryRollback(state, leadership, task);
   const { request } = task;
