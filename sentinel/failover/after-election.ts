@@ -129,11 +129,12 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   }
   const canFinish = !isUndone && (isPromoted || whyUnfit(state, groupState.target) === null);
   const target = canFinish ? groupState.target : chooseSuccessor(state, []);
-  const former = target === null ? leasableMaster(state) : null;
   const forced = forcedTarget(groupState);
-  if (former === null && forced !== null && (target ?? forced) === forced && canServe(state, forced)) {
+  const isMasterBack = target === null && presentMaster(state) !== null;
+  if (!isMasterBack && forced !== null && (target ?? forced) === forced && canServe(state, forced)) {
     return { ...lostMasterTask(forced), cause: 'resumed', isForced: true };
   }
+  const former = target === null ? leasableMaster(state) : null;
   if (former === null) return failoverTo(state, target, 'resumed');
   return {
     kind: 'rollback',
