@@ -12,7 +12,7 @@ import type { State } from '../state/state.js';
 import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
-import { isAnswering, isReachable, presentMaster, successors } from './successor.js';
+import { isAnswering, isReachable, presentMaster, successors, undisputedSuccessors } from './successor.js';
 import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
@@ -31,7 +31,7 @@ export function isSpared(state: State, master: ServerId): boolean {
   if (state.guard.state === 'fenced' && !maySuspend) return true;
   if (!state.isOdown || !isFailoverAllowed(state)) return true;
   if (hasUnseenSuccessor(state, master)) return false;
-  return process.isBlockable || maySuspend ? successors(state).length === 0 : !mayKill(state, master);
+  return process.isBlockable || maySuspend ? undisputedSuccessors(state).length === 0 : !mayKill(state, master);
 }
 
 /** The master if a lease is all that it lacks; otherwise null. */
@@ -46,7 +46,7 @@ export function leasableMaster(state: State): ServerId | null {
 export function strandedMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master;
   if (master === undefined || localActivity(state, healthOf(state, master)) !== 'suspended') return null;
-  return isFailoverAllowed(state) && (successors(state).length > 0 || hasNewLink(state)) ? null : master;
+  return isFailoverAllowed(state) && (undisputedSuccessors(state).length > 0 || hasNewLink(state)) ? null : master;
 }
 
 /** How far the next fence of the local server may go. */
@@ -80,7 +80,7 @@ function successorOf(state: State, server: ServerId): ServerId | null {
   if (requested !== null) return requested;
   if (groupState.phase === 'promoting') return groupState.target === server ? null : groupState.target;
   if (groupState.master !== server) return currentPause(state) === null ? groupState.master : null;
-  return state.isOdown && isFailoverAllowed(state) ? (successors(state)[0] ?? null) : null;
+  return state.isOdown && isFailoverAllowed(state) ? (undisputedSuccessors(state)[0] ?? null) : null;
 }
 
 /** The server that a pending request of an operator would promote; null if there is none. */

@@ -59,6 +59,18 @@ export function successors(state: State, allowance: Allowance = { acceptLossByte
   return rank(candidatesOf(state), rules).map((candidate) => candidate.server);
 }
 
+/**
+ * The successors that no present monitor knows to be too far behind. A leader goes by the voters' high-water marks, and
+ * this monitor's own may be old.
+ */
+export function undisputedSuccessors(state: State): readonly ServerId[] {
+  const master = state.record.groupState?.master;
+  const marks = [...state.peers].flatMap(([monitor, { heartbeat }]) =>
+    isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
+  );
+  return successors(state).filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
+}
+
 /** Whether the master is down, and no server could replace it without an operator. */
 export function hasNoSuccessor(state: State): boolean {
   return state.isOdown && successors(state).length === 0;
