@@ -19,7 +19,7 @@ import {
   setMarkers,
   type ArchiveProgress,
 } from '../server/archive-status.js';
-import { SERVER_PROGRAMS, processesIn, signal, titleOf } from '../server/processes.js';
+import { archiversIn, signal } from '../server/processes.js';
 import type { AgentContext } from './context.js';
 
 const statisticsSchema = z.object({ archived: z.number(), failed: z.number(), last_failed: z.nullable(z.string()) });
@@ -124,8 +124,7 @@ export class Archiving {
 
 /** It sleeps for a minute after a failure. */
 function wakeArchiver({ dataDir }: Site): void {
-  const isArchiver = (pid: number): boolean => /^postgres: (?:\S+: )?archiver\b/.test(titleOf(pid));
-  for (const pid of processesIn(dataDir, SERVER_PROGRAMS).filter(isArchiver)) signal(pid, 'SIGUSR1');
+  for (const pid of archiversIn(dataDir)) signal(pid, 'SIGUSR1');
 }
 
 /** Null unless the server is a primary. It must have begun the segment `current` before this call. */

@@ -37,6 +37,20 @@ export function clientTitleOf(pid: number, { login, owner }: Pick<Site, 'login' 
   return [login.user, owner].some((user) => title.startsWith(`${user} postgres `)) ? '' : title;
 }
 
+/**
+ * The WAL archiver, if one runs. The child that runs `archive_command` has the same title until it has started the shell,
+ * and a signal that kills the child also ends the archiver.
+ */
+export function archiversIn(dataDir: string): readonly number[] {
+  const hasTitle = (pid: number): boolean => /^postgres: (?:\S+: )?archiver\b/.test(titleOf(pid));
+  return processesIn(dataDir, SERVER_PROGRAMS).filter((pid) => hasTitle(pid) && !hasTitle(parentOf(pid)));
+}
+
+/** NaN if the process has exited. */
+function parentOf(pid: number): number {
+  return Number(/^PPid:\s*(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1]);
+}
+
 const STATES = { zombie: 'Z', sleeping: 'S', stopped: 'T' };
 
 /** `sleeping` is interruptible sleep: neither running nor waiting for the disk. */
