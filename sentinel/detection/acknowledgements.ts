@@ -14,7 +14,8 @@ import type { State } from '../state/state.js';
 
 /**
  * The numbers in force: those of the group state or, before there is one, the configured number. A running master must
- * take `required` only from a monitor that holds the lease, because any other may have an old group state, or none.
+ * take `required`, and the replicas that count, only from a monitor that holds the lease. Any other may have an old
+ * group state, or none.
  */
 export function acknowledgementsOf({ config, record }: State): Acknowledgements {
   const { acknowledgements: configured = 0 } = config;

@@ -138,7 +138,7 @@ export interface GroupNote {
 export interface ReplicationPolicy {
   /** How many replicas a commit must wait for. */
   readonly acknowledgements: number;
-  /** This monitor lacks the lease, so its group state may be old. A master must not lower `acknowledgements` then. */
+  /** This monitor lacks the lease, so its group state may be old. A master then keeps the replicas that it waits for. */
   readonly mayBeStale: boolean;
   /** Null: half of the servers. */
   readonly minHealthyReplicas: number | null;

@@ -123,7 +123,9 @@ function applySettings(cluster: Cluster, server: ModelServer): void {
   const localMonitor = localMonitorOf(cluster, server);
   if (localMonitor === null || localMonitor.state === null || !isAwake(localMonitor)) return;
   const leaving = leavingServer(localMonitor.state);
-  server.acknowledgers = serversOf(localMonitor.state).filter((each) => each !== server.id && each !== leaving);
+  // As with the number, a master that commits takes the names only from a monitor that holds the lease.
+  if (server.acknowledgers === null || server.role !== 'master' || server.isFenced || holdsLease(localMonitor.state))
+    server.acknowledgers = serversOf(localMonitor.state).filter((each) => each !== server.id && each !== leaving);
   const detachment = detachmentHere(localMonitor.state);
   server.detachedInEpoch = detachment?.epoch ?? null;
   if (detachment === null || server.master !== detachment.master || server.isDetached) return;

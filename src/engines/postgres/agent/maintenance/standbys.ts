@@ -77,9 +77,8 @@ export function syncNamesNow(
   const { acknowledgements, when_alone: whenAlone } = context.site.settings;
   // On a primary, only unfencing clears this value.
   if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
-  const waitsFor = awaitedStandbys(facts.sync_names);
-  // A failover may rely on the higher number.
-  if (!facts.is_standby && acknowledgements < waitsFor && context.group().policy?.mayBeStale === true)
+  // A monitor with an old group state may lower a number that a failover relies on, or name a removed standby.
+  if (!facts.is_standby && awaitedStandbys(facts.sync_names) > 0 && context.group().policy?.mayBeStale === true)
     return facts.sync_names;
   if (acknowledgements === 0) return isManagedSyncNames(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);

@@ -41,6 +41,12 @@ describe('synchronous_standby_names', () => {
     expect(namesWith({}, SET, { hasWaited: true }, { policy: { ...policy, mayBeStale: false } })).to.equal('');
   });
 
+  it('does not name a removed server again, although a monitor with an old group state knows it as a member', () => {
+    const policy = { acknowledgements: 1, minHealthyReplicas: null, leaseMs: 1000, mayBeStale: true };
+    const names = 'ANY 1 ("10.0.0.2:5432")';
+    expect(namesWith(WAIT, { sync_names: names }, { hasWaited: true }, { policy })).to.equal(names);
+  });
+
   it('omits a server that is being removed', () => {
     expect(namesWith(WAIT, SET, { hasWaited: true }, { leaving: P(3) })).to.equal('ANY 1 ("10.0.0.2:5432")');
   });
