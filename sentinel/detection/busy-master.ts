@@ -40,13 +40,25 @@ export function leasableMaster(state: State): ServerId | null {
 }
 
 /**
- * The master if this monitor has suspended it, and no server can replace it; otherwise null. It cannot show by responding
- * that it is fit, because only a lease lets it continue. Just after a link change, a successor may be about to respond.
+ * The master if this monitor has suspended it, and no server can or may replace it, as in a pause; otherwise null. It
+ * cannot show by responding that it is fit, because only a lease lets it continue. Just after a link change, a successor
+ * may be about to respond.
  */
 export function strandedMaster(state: State): ServerId | null {
+  const mayBeReplaced = (): boolean =>
+    isFailoverAllowed(state) && (undisputedSuccessors(state).length > 0 || hasNewLink(state));
+  const master = suspendedMaster(state);
+  return master === null || mayBeReplaced() ? null : master;
+}
+
+/** A master does not stay suspended for servers that cannot be promoted. They count again once it has been woken. */
+export function noteFailedSuccessors(state: State, servers: readonly ServerId[]): void {
+  if (suspendedMaster(state) !== null) state.guard = { ...state.guard, failedSuccessors: servers };
+}
+
+function suspendedMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master;
-  if (master === undefined || localActivity(state, healthOf(state, master)) !== 'suspended') return null;
-  return isFailoverAllowed(state) && (undisputedSuccessors(state).length > 0 || hasNewLink(state)) ? null : master;
+  return master !== undefined && localActivity(state, healthOf(state, master)) === 'suspended' ? master : null;
 }
 
 /** How far the next fence of the local server may go. */

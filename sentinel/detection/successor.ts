@@ -60,15 +60,17 @@ export function successors(state: State, allowance: Allowance = { acceptLossByte
 }
 
 /**
- * The successors that no present monitor knows to be too far behind. A leader goes by the voters' high-water marks, and
- * this monitor's own may be old.
+ * The successors that have not failed their promotion, and that no present monitor knows to be too far behind. A leader
+ * goes by the voters' high-water marks, and this monitor's own may be old.
  */
 export function undisputedSuccessors(state: State): readonly ServerId[] {
   const master = state.record.groupState?.master;
   const marks = [...state.peers].flatMap(([monitor, { heartbeat }]) =>
     isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
   );
-  return successors(state).filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
+  return successors(state)
+    .filter((server) => !state.guard.failedSuccessors.includes(server))
+    .filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
 }
 
 /** Whether the master is down, and no server could replace it without an operator. */

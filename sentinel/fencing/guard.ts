@@ -8,7 +8,7 @@ import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
-import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
+import { newGuard, withLastResort, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
 import { noteResyncs, waivedReplicas } from './waived-replicas.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
@@ -147,7 +147,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   if (server !== guardedServer(state)) return;
   const { isDone } = result;
   if (action === 'fence' && result.isDone) noteLastResort(state, server, result.process ?? null);
-  if (action === 'wake' && !isDone) state.guard = { ...state.guard, process: 'suspended' };
+  if (action === 'wake' && !isDone) state.guard = withLastResort(state.guard, 'suspended');
   if (action === 'fence' && state.guard.state === 'fencing') {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
     become(state, isDone ? 'fenced' : 'unknown');
@@ -166,7 +166,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
 
 function noteLastResort(state: State, server: ServerId, process: Guard['process']): void {
   if (process === state.guard.process || state.guard.process === 'killed') return;
-  state.guard = { ...state.guard, process };
+  state.guard = withLastResort(state.guard, process);
   state.isHeartbeatDue = true;
   if (process !== null) emitEvent(state, { kind: process === 'killed' ? 'serverKilled' : 'serverSuspended', server });
 }
@@ -182,7 +182,7 @@ function shouldWake(state: State, server: ServerId): boolean {
 function maybeWake(state: State, server: ServerId): void {
   const { guard } = state;
   if (state.now - guard.sinceMs < GUARD_RETRY_MS) return;
-  state.guard = { ...guard, process: null };
+  state.guard = withLastResort(guard, null);
   become(state, 'unknown');
   forgetSilence(healthOf(state, server), state.now);
   emit(state, { kind: 'wake', server });
@@ -408,7 +408,7 @@ function noteProcess(state: State, server: ServerId): void {
   const isOver = isGone(state, server) || (answeredAtMs ?? 0) > state.guard.sinceMs + GUARD_RETRY_MS;
   // Another program has continued or ended the process.
   if (state.guard.process === 'suspended' && state.guard.state === 'fenced' && isOver) {
-    state.guard = { ...state.guard, process: null };
+    state.guard = withLastResort(state.guard, null);
     become(state, 'unknown');
   }
   const instance = healthOf(state, server).report?.instance ?? null;
