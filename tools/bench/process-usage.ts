@@ -1,7 +1,7 @@
 // The CPU time and memory of a process, from /proc.
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { readProcStat } from '../local-hosts/proc-stat.js';
+import { readProcStat } from '../../src/platform/processes/proc-stat.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
 import type { Sample } from './report.js';
 

@@ -4,7 +4,7 @@
 import { lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError } from '../../src/platform/errors.js';
-import { readProcStat } from './proc-stat.js';
+import { readProcStat } from '../../src/platform/processes/proc-stat.js';
 
 const RUN_FILE = 'run.json';
 

@@ -1,7 +1,7 @@
 // Finds and kills what an interrupted test has started.
 
 import { readdirSync } from 'node:fs';
-import { readProcStat } from '../local-hosts/proc-stat.js';
+import { readProcStat } from '../../src/platform/processes/proc-stat.js';
 
 /** The start time tells a process from a later one with the same PID. */
 export interface Descendant {

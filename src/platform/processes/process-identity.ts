@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { errorCode } from '../errors.js';
+import { parseProcStat } from './proc-stat.js';
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -14,23 +15,13 @@ export async function identify(pid: number): Promise<ProcessIdentity> {
     readOrEmpty('/proc/sys/kernel/random/boot_id'),
     readOrEmpty(`/proc/${pid}/stat`),
   ]);
-  const ticks = isEnded(stat) ? '' : startTicks(stat);
-  return { pid, started: ticks === '' ? '' : `${boot.trim()}/${ticks}` };
+  const ticks = parseProcStat(stat)?.startTicks;
+  return { pid, started: ticks === undefined ? '' : `${boot.trim()}/${ticks}` };
 }
 
 export async function isAlive(holder: ProcessIdentity): Promise<boolean> {
   if (!hasProcess(holder.pid)) return false;
   return (await identify(holder.pid)).started === holder.started;
-}
-
-/** Field 3 of /proc/PID/stat is the state. Zombies count as dead. */
-function isEnded(stat: string): boolean {
-  return /^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
-}
-
-/** Field 22. Counting starts after the command name, which may itself contain spaces and parentheses. */
-function startTicks(stat: string): string {
-  return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
 }
 
 function hasProcess(pid: number): boolean {

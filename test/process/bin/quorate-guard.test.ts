@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
+import { readProcStat } from '../../../src/platform/processes/proc-stat.js';
 import { ProcessTree, type ProcessTreeOptions } from '../../../src/platform/processes/process-tree.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';

@@ -5,7 +5,7 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'no
 import { createServer } from 'node:net';
 import { basename } from 'node:path';
 import { expect } from 'chai';
-import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
+import { readProcStat } from '../../../src/platform/processes/proc-stat.js';
 import { ROOT } from '../../../tools/root.js';
 import { runMocha } from '../../../tools/test/mocha.js';
 import type { Mode } from '../../../tools/test/suites.js';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Member } from 'quorate-client';
-import { readProcStat } from '../../../tools/local-hosts/proc-stat.js';
+import { readProcStat } from '../../../src/platform/processes/proc-stat.js';
 import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { waitFor } from '../../kit/wait-for.js';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
+import { readProcStat } from '../../../../src/platform/processes/proc-stat.js';
 import { runTool } from './system-tool.js';
 
 export interface LabLife {

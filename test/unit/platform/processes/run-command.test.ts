@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { createRunCommand } from '../../../../src/platform/processes/run-command.js';
-import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
+import { readProcStat } from '../../../../src/platform/processes/proc-stat.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { useTempDirectory } from '../../../kit/temp-directory.js';

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readOrEmpty } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
+import { readProcStat } from '../../../../platform/processes/proc-stat.js';
 import { pause, type Timers } from '../../../../platform/timers.js';
 
 export const SERVER_PROGRAMS = ['postgres', 'postmaster'];
@@ -43,12 +44,8 @@ export function clientTitleOf(pid: number, { login, owner }: Pick<Site, 'login' 
  */
 export function archiversIn(dataDir: string): readonly number[] {
   const hasTitle = (pid: number): boolean => /^postgres: (?:\S+: )?archiver\b/.test(titleOf(pid));
-  return processesIn(dataDir, SERVER_PROGRAMS).filter((pid) => hasTitle(pid) && !hasTitle(parentOf(pid)));
-}
-
-/** NaN if the process has exited. */
-function parentOf(pid: number): number {
-  return Number(/^PPid:\s*(\d+)/m.exec(readOrEmpty(`/proc/${pid}/status`))?.[1]);
+  const isChild = (pid: number): boolean => hasTitle(readProcStat(pid)?.parentPid ?? 0);
+  return processesIn(dataDir, SERVER_PROGRAMS).filter((pid) => hasTitle(pid) && !isChild(pid));
 }
 
 const STATES = { zombie: 'Z', sleeping: 'S', stopped: 'T' };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { parseProcStat, readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
+import { parseProcStat, readProcStat } from '../../../../src/platform/processes/proc-stat.js';
 
 const statOf = (command: string, state: string) =>
   `42 (${command}) ${state} 1 42 42 0 -1 4194560 100 0 0 0 7 3 0 0 20 0 4 0 987654 1000 100 184467\n`;
