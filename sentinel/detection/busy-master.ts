@@ -12,7 +12,7 @@ import type { State } from '../state/state.js';
 import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
-import { isAnswering, isReachable, presentMaster, successors, undisputedSuccessors } from './successor.js';
+import { isAnswering, isReachable, mayRollBack, presentMaster, successors, undisputedSuccessors } from './successor.js';
 import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
@@ -36,7 +36,7 @@ export function isSpared(state: State, master: ServerId): boolean {
 
 /** The master if a lease is all that it lacks; otherwise null. */
 export function leasableMaster(state: State): ServerId | null {
-  return strandedMaster(state) ?? presentMaster(state);
+  return mayRollBack(state) ? (strandedMaster(state) ?? presentMaster(state)) : null;
 }
 
 /**
@@ -52,8 +52,8 @@ export function strandedMaster(state: State): ServerId | null {
 }
 
 /** A master does not stay suspended for servers that cannot be promoted. They count again once it has been woken. */
-export function noteFailedSuccessors(state: State, servers: readonly ServerId[]): void {
-  if (suspendedMaster(state) !== null) state.guard = { ...state.guard, failedSuccessors: servers };
+export function noteFailedFailover(state: State): void {
+  if (suspendedMaster(state) !== null) state.guard = { ...state.guard, hasFailoverFailed: true };
 }
 
 function suspendedMaster(state: State): ServerId | null {

@@ -12,7 +12,7 @@ import { furthest, sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { leasableMaster, noteFailedSuccessors } from '../detection/busy-master.js';
+import { leasableMaster, noteFailedFailover } from '../detection/busy-master.js';
 import { chooseSuccessor, isSeenPromoted } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -154,7 +154,7 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
   const target = task.isForced === true ? null : chooseSuccessor(state, task.tried);
   const { epoch, trail } = leadership;
   if (target !== null) return begin(state, epoch, { task: { ...task, target }, trail });
-  noteFailedSuccessors(state, task.tried);
+  noteFailedFailover(state);
   const former = leasableMaster(state);
   if (former !== null) {
     const abortCause = { kind: 'notPromoted', server: task.target } as const;

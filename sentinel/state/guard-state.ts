@@ -1,7 +1,5 @@
 // The state of the local server's fence. The rules are in fencing/guard.ts.
 
-import type { ServerId } from '../model/ids.js';
-
 /** `unknown` until the server's current process has been fenced or unfenced; `unfenced` only under a lease. */
 export interface Guard {
   readonly state: 'unknown' | 'fencing' | 'fenced' | 'unfencing' | 'unfenced';
@@ -18,8 +16,8 @@ export interface Guard {
   readonly obstacle: Obstacle | null;
   /** The last resort that a fence has taken against this process; null if none is in effect. */
   readonly process: 'suspended' | 'killed' | null;
-  /** The servers that this monitor has failed to promote since it took that last resort. */
-  readonly failedSuccessors: readonly ServerId[];
+  /** Whether this monitor has led a failover in which every promotion failed, since it took that last resort. */
+  readonly hasFailoverFailed: boolean;
 }
 
 /** `isForbidden`: permission was denied, so a retry will fail too. */
@@ -38,11 +36,11 @@ export function newGuard(now: number): Guard {
     failures: 0,
     obstacle: null,
     process: null,
-    failedSuccessors: [],
+    hasFailoverFailed: false,
   };
 }
 
 /** The guard after a last resort has begun or, with null, ended. */
 export function withLastResort(guard: Guard, process: Guard['process']): Guard {
-  return { ...guard, process, failedSuccessors: [] };
+  return { ...guard, process, hasFailoverFailed: false };
 }

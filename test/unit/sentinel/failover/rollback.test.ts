@@ -1,0 +1,60 @@
+import { expect } from 'chai';
+import { watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
+import { writableServers } from '../../../../tools/simulator/model/group-health.js';
+import { injectFault } from '../../../../tools/simulator/scenario/faults.js';
+import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
+import type { World } from '../../../../tools/simulator/world/world.js';
+import { formedWorld } from '../../../kit/worlds/world-steps.js';
+
+describe('a synchronous failover whose end no monitor has stored', () => {
+  it('does not return to the suspended master while the successor that has committed is down', () => {
+    const world = commitAndForget();
+    world.killServer(6);
+    resume(world, [7]);
+    expect(writableServers(world)).to.deep.equal([]);
+    world.server(6).restart();
+    world.start(6);
+    expectNewMaster(world);
+  });
+
+  it('does not return to the suspended master while every promotion fails', () => {
+    const world = commitAndForget();
+    for (const n of [6, 7]) world.server(n).failsToPromote = true;
+    resume(world, [6, 7]);
+    expect(writableServers(world)).to.deep.equal([]);
+    for (const n of [6, 7]) world.server(n).failsToPromote = false;
+    expectNewMaster(world);
+  });
+});
+
+/** Server 6 replaces server 5 and acknowledges a commit. The monitors that know it die with only the plan on disk. */
+function commitAndForget(): World {
+  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+  const world = formedWorld({ seed: 2, settings: { lease, acknowledgements: 1 }, watch: [watchCommits] });
+  startAgents(world, 1);
+  world.write(world.server(5), 100);
+  injectFault(world, { kind: 'slowDisks', ms: 300, jitterMs: 0 }, 0);
+  world.run(5000);
+  world.server(5).isHung = true;
+  world.network.cut(5);
+  world.runUntil('server 6 accepts writes', () => writableServers(world).includes(world.server(6).id));
+  world.run(60);
+  world.write(world.server(6), 500);
+  world.run(60);
+  for (const n of [6, 7]) world.kill(n);
+  expect([6, 7].map((n) => world.host(n).disk?.groupState?.phase)).to.deep.equal(['promoting', 'promoting']);
+  injectFault(world, { kind: 'slowDisks', ms: 1, jitterMs: 0 }, 0);
+  return world;
+}
+
+function resume(world: World, monitors: readonly number[]): void {
+  for (const n of monitors) world.start(n);
+  world.heal();
+  world.run(8000);
+}
+
+function expectNewMaster(world: World): void {
+  world.runUntil('a server accepts writes', () => writableServers(world).length > 0);
+  expect(writableServers(world)).to.not.include(world.server(5).id);
+  expect(world.server(7).position.offset).to.equal(600);
+}
