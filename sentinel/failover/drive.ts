@@ -17,7 +17,7 @@ import {
 import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
-import { isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
+import { canPromote, isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
@@ -113,11 +113,18 @@ function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | 
   // After a suspension the latest responses may be stale, so the timeout is checked first.
   if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };
   if (leadership.state === 'preparing' && isStreaming(state, marked)) return { kind: 'streaming' };
-  if (leadership.state === 'synchronizing' && isCaughtUp(state, marked)) return { kind: 'caughtUp' };
+  if (leadership.state === 'synchronizing' && isCaughtUp(state, marked)) return whenCaughtUp(state, marked);
   // If the master has restarted empty, the replicas are about to lose their data too.
   if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
   if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
+}
+
+/** The master is not demoted for a successor that has lost its monitor since the request was accepted. */
+function whenCaughtUp(state: State, { task }: Underway): LeadershipEvent {
+  const server = masterAfter(task);
+  if (canPromote(state, server)) return { kind: 'caughtUp' };
+  return { kind: 'failed', abortCause: { kind: 'localMonitorAbsent', server } };
 }
 
 function whileActivating(state: State, leadership: Underway): LeadershipEvent | null {

@@ -158,7 +158,10 @@ export const TRANSITIONS: readonly Transition[] = [
   row('holding', 'failed', ['reverting'], { why: 'the master cannot hold back its writes', act: rollBack }),
   row('synchronizing', 'caughtUp', ['demoting'], { why: 'the successor has caught up', act: demote }),
   row('synchronizing', 'timeout', ['reverting'], { why: 'the successor did not catch up in time', act: rollBackLate }),
-  row('synchronizing', 'failed', ['reverting'], { why: 'the master is down', act: rollBack }),
+  row('synchronizing', 'failed', ['reverting'], {
+    why: 'the master is down, or no monitor can promote the successor',
+    act: rollBack,
+  }),
   row('demoting', 'done', ['promoting', 'reverting'], {
     why: 'the old master accepts no more writes; or it may have, after its hold expired',
     act: onDemoted,
