@@ -41,9 +41,8 @@ export function watchDecisions(cluster: Cluster, onDecision: (decision: Decision
       if (effect.kind === 'send' && effect.message.kind === 'write') decide(host, effect.message.groupState);
     },
     onStored: (host, { groupState, promised, votedFor }) => {
-      const isOwn =
-        groupState !== null && cluster.hosts.size === 1 && groupState.epoch === promised && votedFor === host.monitor;
-      if (isOwn) decide(host, groupState);
+      const isAlone = cluster.hosts.size === 1 || groupState?.soleVoter === host.monitor;
+      if (isAlone && groupState?.epoch === promised && votedFor === host.monitor) decide(host, groupState);
     },
   };
 }
