@@ -82,8 +82,9 @@ const CONDA_FILES = [
 ];
 
 /**
- * In the order in which they start. Those that may overlap are adjacent, with the short ones last. The serial suites come
- * at the end, so that they do not delay the results of all others by an hour.
+ * In the order in which they start. The fresh seeds come early, because they are the likeliest to find something new.
+ * Suites that may overlap are adjacent, with the short ones last. The serial suites come at the end, so that they do not
+ * delay the results of all others by an hour.
  */
 export const SUITES: readonly Suite[] = [
   { name: 'build', summary: 'compiles the product', stage: 'check', work: script('build') },
@@ -111,13 +112,6 @@ export const SUITES: readonly Suite[] = [
     work: short('parallel', 'test/simulation/**/*.test.ts'),
   },
   {
-    name: 'servers',
-    summary: 'real servers, monitors, clients and packet filters',
-    stage: 'test',
-    ...WITH_SERVERS,
-    work: short('isolated', ...SERVER_FILES),
-  },
-  {
     name: 'seeds',
     summary: `${FRESH_SEEDS.cores} simulated worlds, from a random seed`,
     stage: 'all',
@@ -125,11 +119,18 @@ export const SUITES: readonly Suite[] = [
     work: simulateFreshSeeds('--mixed', FRESH_SEEDS.cores),
   },
   {
+    name: 'servers',
+    summary: 'real servers, monitors, clients and packet filters',
+    stage: 'test',
+    ...WITH_SERVERS,
+    work: short('isolated', ...SERVER_FILES),
+  },
+  {
     name: 'operations',
     summary: `${FRESH_SEEDS.whole} simulated clusters of whole monitors, from a random seed`,
     stage: 'all',
     after: 'build',
-    work: simulateFreshSeeds('--whole', FRESH_SEEDS.whole),
+    work: { ...simulateFreshSeeds('--whole', FRESH_SEEDS.whole), isBackground: true },
   },
   {
     name: 'variants',
@@ -343,11 +344,7 @@ function not(patterns: readonly string[]): readonly string[] {
   return patterns.map((pattern) => `!${pattern}`);
 }
 
-function simulateFreshSeeds(kind: string, count: number): Work {
+function simulateFreshSeeds(kind: string, count: number): CommandWork {
   const range = () => ['--seeds', String(count), '--from', String(randomInt(2 ** 31))];
-  return {
-    kind: 'command',
-    isBackground: true,
-    command: () => ['npm', 'run', '-s', 'simulate', '--', kind, ...range()],
-  };
+  return { kind: 'command', command: () => ['npm', 'run', '-s', 'simulate', '--', kind, ...range()] };
 }

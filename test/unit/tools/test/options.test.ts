@@ -9,7 +9,7 @@ describe('the options of the test runner', () => {
     ['--stage check', CHECK],
     ['--stage test', [...CHECK, 'simulation', 'servers']],
     ['--stage all', SUITES.map(({ name }) => name)],
-    ['--stage all seeds servers', ['build', 'servers', 'seeds']],
+    ['--stage all seeds servers', ['build', 'seeds', 'servers']],
     ['--stage test ./test/lab/faults test/unit/tidy.test.ts', ['build', 'unit', 'servers']],
     ['--stage all test/lab/faults/cuts.test.ts', ['build', 'servers', 'variants']],
     ['--stage test format', ['format']],
