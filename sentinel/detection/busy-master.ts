@@ -12,7 +12,8 @@ import type { State } from '../state/state.js';
 import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
 import { whyNotForcible } from './force.js';
-import { isAnswering, isReachable, mayRollBack, presentMaster, successors, undisputedSuccessors } from './successor.js';
+import { mayRollBack } from './rollback-witnesses.js';
+import { isAnswering, isReachable, presentMaster, successors, undisputedSuccessors } from './successor.js';
 import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */

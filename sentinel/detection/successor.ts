@@ -3,7 +3,7 @@
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ReplicaEligibility, Unfit } from '../model/outcome.js';
-import { furthest, hasAncestor, sharedLineage } from '../model/position.js';
+import { furthest, sharedLineage } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/group-state.js';
 import {
@@ -65,11 +65,16 @@ export function successors(state: State, allowance: Allowance = { acceptLossByte
  */
 export function undisputedSuccessors(state: State): readonly ServerId[] {
   if (state.guard.hasFailoverFailed) return [];
+  const marks = peerHighWaterMarks(state);
+  return successors(state).filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
+}
+
+/** The high-water marks of the present peers that have the same master, and consider it down. */
+export function peerHighWaterMarks(state: State): readonly Position[] {
   const master = state.record.groupState?.master;
-  const marks = [...state.peers].flatMap(([monitor, { heartbeat }]) =>
+  return [...state.peers].flatMap(([monitor, { heartbeat }]) =>
     isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
   );
-  return successors(state).filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
 }
 
 /** Whether the master is down, and no server could replace it without an operator. */
@@ -428,22 +433,6 @@ function lacksWitnesses(state: State): boolean {
   const counts = (server: ServerId): boolean =>
     isAnswering(state, server) && hasData(server) && canBeFinal(state, server);
   return serversOf(state).filter(counts).length <= needed;
-}
-
-/**
- * Whether returning to the old master would lose no acknowledged write. A successor accepts writes before the end of its
- * failover is on disk, so witnesses must show that they have received none from it.
- */
-export function mayRollBack(state: State): boolean {
-  const { groupState, highWaterMark } = state.record;
-  if (groupState?.phase !== 'promoting') return true;
-  const former = healthOf(state, groupState.master).report?.position ?? highWaterMark;
-  const isWitness = (server: ServerId): boolean => {
-    if (server === groupState.master || former === null || !hasFreshReport(state, server)) return false;
-    const position = healthOf(state, server).report?.position ?? null;
-    return position === null || !hasAncestor(position, former);
-  };
-  return serversOf(state).filter(isWitness).length >= neededWitnesses(state);
 }
 
 /** Whether its local monitor, or the master's, can stop the server from acknowledging further writes. */

@@ -26,6 +26,7 @@ import {
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
+import { rollbackConflict } from '../detection/rollback-witnesses.js';
 import { leasableMaster } from '../detection/busy-master.js';
 import { masterDown, noReplica } from '../detection/force.js';
 import { currentPause, unchangedPause } from '../state/pause.js';
@@ -238,10 +239,11 @@ function requestedTask(state: State, id: string): Task | null {
     endRequests(state, masterDown(state, groupState.master));
     return null;
   }
-  // The election may have brought a newer pause or restore.
+  // The election may have brought a newer pause, restore or plan.
   const unchanged = change === undefined || currentPause(state) === null ? null : unchangedPause(state, change);
   const stale = change?.kind === 'checkpoint' ? whyNoCheckpoint(state, change.expected) : null;
-  const outcome = unchanged ?? stale ?? (change === undefined ? null : restoreConflict(state, change));
+  const conflict = change === undefined ? null : (restoreConflict(state, change) ?? rollbackConflict(state, change));
+  const outcome = unchanged ?? stale ?? conflict;
   if (outcome !== null) {
     endRequests(state, outcome);
     return null;

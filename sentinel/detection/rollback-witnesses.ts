@@ -1,0 +1,41 @@
+// Decides whether an unfinished failover of a synchronous group may return to the old master. A successor acknowledges
+// writes before the end of its failover is on disk, so witnesses must show that they have received none from it.
+
+import { serversOf } from '../members/members.js';
+import type { ServerId } from '../model/ids.js';
+import type { Outcome } from '../model/outcome.js';
+import { sharedLineage } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
+import type { Change } from '../model/request.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+import { hasFreshReport, peerHighWaterMarks } from './successor.js';
+import { neededWitnesses } from './witnesses.js';
+
+/** Whether a return to the old master loses no acknowledged write. An empty server is no witness, but is not awaited. */
+export function mayRollBack(state: State): boolean {
+  const { groupState, highWaterMark } = state.record;
+  if (groupState?.phase !== 'promoting') return true;
+  const former = healthOf(state, groupState.master).report?.position ?? highWaterMark ?? peerHighWaterMarks(state)[0];
+  const isWitness = (report: ServerReport | null): boolean => {
+    const position = report?.position ?? null;
+    return former !== undefined && position !== null && sharedLineage(former, position) === position.lineage;
+  };
+  const reports = serversOf(state)
+    .filter((server) => server !== groupState.master)
+    .map((server) => freshReportOf(state, server));
+  if (reports.filter(isWitness).length >= neededWitnesses(state)) return true;
+  return reports.every((report) => isWitness(report) || report?.hasData === false);
+}
+
+/** The requests by which an operator decides which data the group keeps. */
+const DECISIONS: ReadonlySet<Change['kind']> = new Set(['failover', 'force', 'reset', 'restore']);
+
+/** Any other request records the old master, as a rollback does. Null if the request may proceed. */
+export function rollbackConflict(state: State, change: Change): Outcome | null {
+  return DECISIONS.has(change.kind) || mayRollBack(state) ? null : { kind: 'failoverUnderway' };
+}
+
+function freshReportOf(state: State, server: ServerId): ServerReport | null {
+  return hasFreshReport(state, server) ? healthOf(state, server).report : null;
+}
