@@ -117,7 +117,8 @@ function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): v
   Object.assign(link, { heardSeq: message.seq, heardAtMs: now, load: message.load });
   noteLoad(liveness, message.load);
   const ack = { kind: 'linkAck', seq: message.seq, withdrawals: link.withdrawals } as const;
-  liveness.effects.push({ kind: 'send', to: from, message: ack });
+  // An interrupted group may withdraw, and the peer must not see the count fall.
+  liveness.effects.unshift({ kind: 'send', to: from, message: ack });
 }
 
 /** After a gap in the peer's withdrawals, any group may have been among them. */
