@@ -53,12 +53,7 @@ export function requestVotes(state: State, leadership: Campaigning): Campaigning
 }
 
 export function onVoteRequest(state: State, from: MonitorId, request: VoteRequest): void {
-  if (isImpossible(state, request.epoch)) {
-    const peer = state.peers.get(from);
-    reportImpossibleEpoch(state, { from, before: peer?.claimed ?? null, epoch: request.epoch });
-    if (peer !== undefined) peer.claimed = request.epoch;
-    return;
-  }
+  if (isImpossible(state, request.epoch)) return reportImpossibleEpoch(state, from, request.epoch);
   if (request.groupState !== null) onGroupState(state, from, request.groupState);
   const refusal = whyNot(state, from, request);
   if (isPromiseExpiring(state, refusal)) state.deferredVoteRequests.set(from, request);

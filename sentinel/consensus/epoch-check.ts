@@ -21,11 +21,10 @@ export function isImpossible(state: State, epoch: Epoch): boolean {
 }
 
 /** Consecutive occurrences are reported once. */
-export function reportImpossibleEpoch(
-  state: State,
-  { from, before, epoch }: { from: MonitorId; before: Epoch | null; epoch: Epoch },
-): void {
-  if (before !== null && isImpossible(state, before)) return;
+export function reportImpossibleEpoch(state: State, from: MonitorId, epoch: Epoch): void {
+  const peer = state.peers.get(from);
+  if (peer?.isIgnored === true) return;
+  if (peer !== undefined) peer.isIgnored = true;
   emitEvent(state, { kind: 'epochIgnored', monitor: from, epoch, promised: state.record.promised });
 }
 

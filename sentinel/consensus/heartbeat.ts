@@ -141,12 +141,12 @@ function failuresHere(state: State): Pick<Heartbeat, 'unfenceFailure' | 'abandon
 export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
-  const before = peer.claimed;
   peer.claimed = beat.promised;
   if (isImpossible(state, beat.promised)) {
     peer.standing = null;
-    return reportImpossibleEpoch(state, { from, before, epoch: beat.promised });
+    return reportImpossibleEpoch(state, from, beat.promised);
   }
+  peer.isIgnored = false;
   const wasLive = isLive(state, peer);
   for (const view of beat.views) maybeVerify(state, peer, view);
   const standing = standingOf(state, from, beat.withdrawals);

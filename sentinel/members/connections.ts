@@ -20,6 +20,7 @@ export function newPeer(): Peer {
     heartbeatAtMs: null,
     standing: null,
     claimed: null,
+    isIgnored: false,
     durableEpoch: 0 as Epoch,
     goneAtMs: null,
     sentVersion: null,

@@ -160,8 +160,10 @@ export interface Peer {
   heartbeatAtMs: number | null;
   /** Null if the link has never repeated that heartbeat. */
   standing: Standing | null;
-  /** The epoch that the peer last claimed, even if implausible. */
+  /** The epoch in the peer's last heartbeat, even if implausible. */
   claimed: Epoch | null;
+  /** Whether it has sent an implausible epoch since its last valid heartbeat. */
+  isIgnored: boolean;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
   durableEpoch: Epoch;
   /** When it first said that the process of the server on its host is gone; null if it does not say so. */
