@@ -103,6 +103,9 @@ describe('a simulated world', () => {
     [1_042_710_352, MIXED, 'only the local monitor of a hung master does not know that the replica is too far behind'],
     [700_104_342, MIXED, 'the monitor of a synchronous master loses its disk, and hears only a removed host'],
     [35_025_978, MIXED, 'a sole voter stores the plan of a switchover after the other monitor has died'],
+    [830_000_478, MIXED, 'a sole voter dies while it stores the plan of a switchover'],
+    [830_001_059, MIXED, 'the only peer sends one impossible epoch, and is then cut off'],
+    [830_001_735, MIXED, 'a voter withdraws as it acknowledges a heartbeat, and the withdrawal is lost'],
     [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

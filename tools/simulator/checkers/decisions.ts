@@ -1,6 +1,6 @@
 // Follows the group states that leaders write and voters store, for the checkers of those decisions.
 
-import type { Message, MonitorId, GroupState } from '../../../sentinel/index.js';
+import type { DurableRecord, Message, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { isNewer } from '../model/voters.js';
@@ -31,6 +31,9 @@ export function watchDecisions(cluster: Cluster, onDecision: (decision: Decision
     }
     learn(host, groupState);
   };
+  const decideAlone = (host: Host, { groupState, promised, votedFor }: DurableRecord): void => {
+    if (groupState?.epoch === promised && votedFor === host.monitor) decide(host, groupState);
+  };
   return {
     onStart: (host) => {
       known.delete(host.monitor);
@@ -39,10 +42,11 @@ export function watchDecisions(cluster: Cluster, onDecision: (decision: Decision
     onDelivered: (host, _from, message) => learn(host, groupStateIn(message)),
     onEffect: (host, effect) => {
       if (effect.kind === 'send' && effect.message.kind === 'write') decide(host, effect.message.groupState);
+      if (effect.kind === 'persist' && effect.record.groupState?.soleVoter === host.monitor)
+        decideAlone(host, effect.record);
     },
-    onStored: (host, { groupState, promised, votedFor }) => {
-      const isAlone = cluster.hosts.size === 1 || groupState?.soleVoter === host.monitor;
-      if (isAlone && groupState?.epoch === promised && votedFor === host.monitor) decide(host, groupState);
+    onStored: (host, record) => {
+      if (cluster.hosts.size === 1) decideAlone(host, record);
     },
   };
 }
