@@ -5,6 +5,7 @@ import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession } from '../../../src/engines/postgres/sql/session.js';
 import { POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
+import { isTraced } from '../../kit/lab/postgres/faults.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
 
@@ -69,6 +70,11 @@ describe('the password file of a PostgreSQL group', () => {
     await fleet.shows(1, 'orders', /^\.5 master .* ok /m);
     await fleet.order(3, 'resume');
     await reconnectAll();
+    // A postmaster signals its newest sessions first, so the agent now sees a reload long before the monitor does.
+    const standby = { server: pair.hosts[1] };
+    const delay = ['-e', 'trace=kill', '-e', 'inject=kill:delay_exit=20000'];
+    await fleet.start(2, 'strace', ['strace', ...delay, '-p', String(standby.server.pids()[0])]);
+    await waitFor('slow signals', () => isTraced(standby));
     await fleet.order(3, 'switchover');
     await fleet.shows(1, 'orders', /^ok\n[^]*^\.6 master/m, 60_000);
     await awaitLogins(rotated());

@@ -23,6 +23,11 @@ export interface PidFile {
   readonly status: string;
 }
 
+/** The path of the server's Unix socket. */
+export function socketPathOf({ socketDir, port }: PidFile): string {
+  return join(socketDir, `.s.PGSQL.${port}`);
+}
+
 /** Null when there is no such file. */
 export function readPidFile({ dataDir }: Pick<Site, 'dataDir'>): PidFile | null {
   const [pid, , started, port, socketDir = '', , , status = 'starting'] = readOrEmpty(

@@ -2,6 +2,7 @@
 
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { targetOf } from '../../../platform/endpoint/resolver.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { faulty, tlsFault } from '../../contract/faults.js';
@@ -114,7 +115,7 @@ export class Prober {
 
   #probeStartup(attempt: Attempt): Promise<string> {
     const { server, login } = this.#options;
-    const startupProbe = probeStartup({ ...splitAddress(server), resolver: login.resolver });
+    const startupProbe = probeStartup(targetOf({ ...splitAddress(server), resolver: login.resolver }));
     attempt.startupProbe = startupProbe;
     this.#startupProbes.add(startupProbe);
     return startupProbe.reply.finally(() => this.#startupProbes.delete(startupProbe));

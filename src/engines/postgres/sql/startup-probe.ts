@@ -1,6 +1,6 @@
 // Tests that a postmaster accepts new connections, and encodes the notice that the agent sends in its place.
 
-import { connect } from 'node:net';
+import { connect, type NetConnectOpts } from 'node:net';
 import {
   healthyReport,
   serverId,
@@ -9,7 +9,6 @@ import {
   type ServerReport,
 } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
-import { targetOf, type Endpoint } from '../../../platform/endpoint/resolver.js';
 
 export interface StartupProbe {
   /** Everything that the peer sent. */
@@ -22,8 +21,8 @@ export interface StartupProbe {
  * Connects and immediately half-closes. A healthy postmaster closes silently and logs nothing. This detects a hung
  * postmaster or a blocked port while existing sessions still respond.
  */
-export function probeStartup(address: Endpoint): StartupProbe {
-  const socket = connect(targetOf(address), () => socket.end());
+export function probeStartup(target: NetConnectOpts): StartupProbe {
+  const socket = connect(target, () => socket.end());
   const reply = new Promise<string>((resolve, reject) => {
     let text = '';
     socket.on('data', (chunk: Buffer) => {

@@ -28,7 +28,7 @@ export function dropNewConnections(lab: PostgresLab, host: Files): void {
 }
 
 /** Whether strace has attached to the server. */
-export function isTraced({ server }: Files): boolean {
+export function isTraced({ server }: Pick<Files, 'server'>): boolean {
   return !/^TracerPid:\s+0$/m.test(readFileSync(`/proc/${server.pids()[0]}/status`, 'latin1'));
 }
 

@@ -1,7 +1,7 @@
 // Keeps clients out of a running server through pg_hba.conf, and verifies that they are rejected.
 
 import * as z from 'zod/mini';
-import { readPidFile } from '../../host/data-directory.js';
+import { readPidFile, socketPathOf } from '../../host/data-directory.js';
 import { FENCE_TEST_USER, isHbaFenced, releaseHba, rulesOf, sharedRulesIn, writeHba } from '../../host/hba.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
@@ -12,7 +12,7 @@ import { SERVER_PROGRAMS, clientTitleOf, processesIn, signal, worksIn } from './
 import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
 import { connect } from 'node:net';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 
 export interface HbaFenceOptions {
   readonly site: Site;
@@ -195,7 +195,7 @@ function isFenceInForce(site: Site): Promise<boolean> {
   head.writeInt32BE(head.length + fields.length);
   head.writeInt32BE(PROTOCOL_3, 4);
   return new Promise((resolve) => {
-    const socket = connect(join(found.socketDir, `.s.PGSQL.${found.port}`));
+    const socket = connect(socketPathOf(found));
     socket.write(Buffer.concat([head, fields]));
     socket.once('data', (response: Buffer) => {
       resolve(response.equals(PASSWORD_REQUEST));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import { isBeingRestored, readPidFile, standbySignal } from '../../host/data-directory.js';
+import { isBeingRestored, readPidFile, socketPathOf, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { listensOnRequiredAddresses } from '../../host/required-settings.js';
 import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
@@ -60,8 +60,7 @@ export async function prepareStart(site: Site): Promise<void> {
  */
 export function removeSocketLock(site: Site): void {
   const found = readPidFile(site);
-  if (found !== null && isInState(found.pid, 'zombie'))
-    rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
+  if (found !== null && isInState(found.pid, 'zombie')) rmSync(`${socketPathOf(found)}.lock`, { force: true });
 }
 
 /** Whether it stopped as a primary, without being demoted. A base backup has the state of its source. */

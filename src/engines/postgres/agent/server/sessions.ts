@@ -1,9 +1,11 @@
 // The agent's two sessions with the local server. Both reconnect on demand.
 
 import { openLocal } from '../../host/connect.js';
+import { readPidFile, socketPathOf } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { readerOf, type Facts, type Reader } from '../../sql/facts.js';
 import { firstValue, literal, type Session } from '../../sql/session.js';
+import { probeStartup } from '../../sql/startup-probe.js';
 import { pause } from '../../../../platform/timers.js';
 
 export class Sessions {
@@ -30,7 +32,7 @@ export class Sessions {
     return this.#quickOne().reader.facts();
   }
 
-  /** For settings that need no restart. Resolves when they are in effect. */
+  /** For settings that need no restart. Resolves when they are in effect for the next statement of every session. */
   async set(values: Readonly<Record<string, string>>): Promise<void> {
     const session = this.slow();
     let isChanged = false;
@@ -39,10 +41,14 @@ export class Sessions {
       await session.query(`alter system set ${name} = ${literal(value)}`);
       isChanged = true;
     }
-    if (isChanged) await this.reload();
+    if (!isChanged) return;
+    await this.reload();
+    // The postmaster signals its children one by one, and accepts a connection only after the last of them.
+    const running = readPidFile(this.#site);
+    if (running !== null) await probeStartup({ path: socketPathOf(running) }).reply;
   }
 
-  /** Resolves when the postmaster has reloaded its configuration; never, if it hangs. */
+  /** Resolves when new sessions get the reloaded configuration; never, if the postmaster hangs. */
   async reload(): Promise<void> {
     const session = this.quick();
     const before = firstValue(await session.query('select pg_conf_load_time(), pg_reload_conf()'));
