@@ -3,10 +3,8 @@
 
 import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
-import type { Outcome } from '../model/outcome.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';
-import type { Change } from '../model/request.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasFreshReport, peerHighWaterMarks } from './successor.js';
@@ -26,14 +24,6 @@ export function mayRollBack(state: State): boolean {
     .map((server) => freshReportOf(state, server));
   if (reports.filter(isWitness).length >= neededWitnesses(state)) return true;
   return reports.every((report) => isWitness(report) || report?.hasData === false);
-}
-
-/** The requests by which an operator decides which data the group keeps. */
-const DECISIONS: ReadonlySet<Change['kind']> = new Set(['failover', 'force', 'reset', 'restore']);
-
-/** Any other request records the old master, as a rollback does. Null if the request may proceed. */
-export function rollbackConflict(state: State, change: Change): Outcome | null {
-  return DECISIONS.has(change.kind) || mayRollBack(state) ? null : { kind: 'failoverUnderway' };
 }
 
 function freshReportOf(state: State, server: ServerId): ServerReport | null {

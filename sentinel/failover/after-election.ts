@@ -13,7 +13,6 @@ import type { Change } from '../model/request.js';
 import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
 import { dueAmendments } from '../consensus/candidacy.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
-import { restoreConflict } from '../state/restore.js';
 import { leavingServer } from './data-quorum.js';
 import { endRequests, whyNotNext } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -26,7 +25,7 @@ import {
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
-import { rollbackConflict } from '../detection/rollback-witnesses.js';
+import { unfinishedConflict } from './unfinished-conflict.js';
 import { leasableMaster } from '../detection/busy-master.js';
 import { masterDown, noReplica } from '../detection/force.js';
 import { currentPause, unchangedPause } from '../state/pause.js';
@@ -242,7 +241,7 @@ function requestedTask(state: State, id: string): Task | null {
   // The election may have brought a newer pause, restore or plan.
   const unchanged = change === undefined || currentPause(state) === null ? null : unchangedPause(state, change);
   const stale = change?.kind === 'checkpoint' ? whyNoCheckpoint(state, change.expected) : null;
-  const conflict = change === undefined ? null : (restoreConflict(state, change) ?? rollbackConflict(state, change));
+  const conflict = change === undefined ? null : unfinishedConflict(state, change);
   const outcome = unchanged ?? stale ?? conflict;
   if (outcome !== null) {
     endRequests(state, outcome);

@@ -1,7 +1,7 @@
 // Validates operator requests, forwards them to the coordinator, and starts or expires them.
 
 import { admit } from '../members/connections.js';
-import { isDataReplaced, restoreConflict } from '../state/restore.js';
+import { isDataReplaced } from '../state/restore.js';
 import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
 import { requestReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
@@ -28,7 +28,7 @@ import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
-import { rollbackConflict } from '../detection/rollback-witnesses.js';
+import { unfinishedConflict } from './unfinished-conflict.js';
 import { isSpared } from '../detection/busy-master.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
@@ -319,7 +319,7 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
 /** Why the requested change is impossible now; null if it is possible. */
 function impossible(state: State, change: Change): Outcome | null {
   const { groupState } = state.record;
-  const conflict = restoreConflict(state, change) ?? rollbackConflict(state, change);
+  const conflict = unfinishedConflict(state, change);
   if (conflict !== null) return conflict;
   if (change.kind === 'restore') return groupState === null ? { kind: 'noMaster' } : null;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
