@@ -75,15 +75,17 @@ describe('the shared settings of PostgreSQL', () => {
     await everywhere(rules, '0');
   });
 
-  it('can keep a standby asynchronous', async () => {
+  it('can keep a standby asynchronous, whose promotion loses no acknowledged write', async () => {
     const [remote, near] = lab.others(master);
+    // As the master, the other one would have no synchronous standby, and its commits would wait.
+    await succeedOn(master, 'config', 'set', 'never_promote', `[${near.address}]`);
     await set('never_synchronous', `[${remote.address}]`);
     const counted = "select string_agg(application_name, ' ') from pg_stat_replication where sync_state = 'quorum'";
     await waitFor('one synchronous standby', async () => firstValue(await master.server.sql(counted)) === near.name);
     expect((await tsOn(master, 'restart', near.address, '--dry-run')).stderr).to.contain('E_UNSAFE');
     await lab.startWriters(master, { isHostile: false });
     await lab.crash(master);
-    await replaced(lab, master, 0);
+    expect((await replaced(lab, master, 0)).next).to.equal(remote);
     expect((await expectSound(lab)).lost).to.have.length(0);
   });
 
