@@ -28,7 +28,7 @@ import {
 } from './failover/remote-actions.js';
 import type { MonitorId } from './model/ids.js';
 import { onGuarded, reconcileGuard } from './fencing/guard.js';
-import { maybeAnnounceMaster } from './fencing/master-writable.js';
+import { maybeAnnounceMaster } from './announce.js';
 import { newGuard } from './state/guard-state.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';

@@ -1,4 +1,4 @@
-// Determines whether the master accepts writes, and announces a new master to clients once it does.
+// Determines whether the master accepts writes.
 
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
@@ -6,7 +6,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
-import { emitEvent, type State } from '../state/state.js';
+import type { State } from '../state/state.js';
 
 /** Whether clients can write to the recorded master, as far as this monitor knows. */
 export function isMasterWritable(state: State): boolean {
@@ -47,17 +47,6 @@ function reportsMaster(state: State, server: ServerId, { isFenced }: { isFenced:
 
 /** Maximum delay before a new master is announced, even if it does not accept writes yet. */
 export const ANNOUNCE_TIMEOUT_MS = 1000;
-
-/** Sends clients to the new master when it accepts writes, or after `ANNOUNCE_TIMEOUT_MS`. */
-export function maybeAnnounceMaster(state: State): void {
-  const { unreportedSwitch } = state;
-  const master = state.record.groupState?.master;
-  if (unreportedSwitch === null || master === undefined) return;
-  if (!isMasterWritable(state) && state.now - unreportedSwitch.sinceMs < ANNOUNCE_TIMEOUT_MS) return;
-  state.unreportedSwitch = null;
-  if (unreportedSwitch.from === master) return;
-  emitEvent(state, { kind: 'masterChanged', former: unreportedSwitch.from, master }, unreportedSwitch.version);
-}
 
 function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
   if (localMonitor === state.config.self) return state.guard.state === 'unfenced';

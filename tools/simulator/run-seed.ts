@@ -5,6 +5,7 @@ import { Ledger, watchCommits } from './checkers/acknowledged-writes.js';
 import { watchElections } from './checkers/elections.js';
 import { watchFeatureLevel } from './checkers/feature-level.js';
 import { watchFixedMaster } from './checkers/fixed-master.js';
+import { watchAnnouncements } from './checkers/announcements.js';
 import { watchDurability } from './checkers/durability.js';
 import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
 import { watchLastCopies } from './checkers/last-copy.js';
@@ -164,6 +165,7 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     watchPromotions,
     watchSuccessors,
     watchNeedlessFailovers,
+    watchAnnouncements,
     watchMembers,
     watchLateActions,
     watchLastCopies,

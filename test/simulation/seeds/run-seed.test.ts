@@ -116,6 +116,10 @@ describe('a simulated world', () => {
     expectNoViolation(504_136_359, MIXED);
   });
 
+  it('violates no rule when a monitor hears from its peers that the replicas follow a new master', () => {
+    expectNoViolation(8, MIXED);
+  });
+
   it('is deterministic', () => {
     for (const seed of [3, 14]) {
       const [first, second] = [0, 1].map(() => runSeed(drawScenario(seed, ANY_WORLD), { isLogged: true }));
