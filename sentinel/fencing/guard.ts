@@ -3,7 +3,15 @@
 import { isDataReplaced } from '../state/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
-import { acquireByMs, holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
+import {
+  acquireByMs,
+  holdsLease,
+  isUnusable,
+  isAcquiringLease,
+  localMaster,
+  releaseLease,
+  wouldForgetGroup,
+} from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
@@ -235,7 +243,7 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
-  if (isDataInDoubt(state, server)) return;
+  if (isDataInDoubt(state, server) || wouldForgetGroup(state)) return;
   become(state, 'unfencing');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });

@@ -58,6 +58,14 @@ export function acquireByMs({ periods, groupStateSinceMs, liveness, config, reco
 }
 
 /**
+ * Whether this monitor has no group state on disk. After a crash it would take its server for the master of a new group,
+ * and disarm the watchdog. It therefore must not unfence the server yet.
+ */
+export function wouldForgetGroup(state: State): boolean {
+  return state.durable.groupState === null;
+}
+
+/**
  * Whether this monitor may ask for the lease. A full disk does not prevent it, because a monitor that cannot write
  * cannot vote for another candidate either.
  */
@@ -67,8 +75,10 @@ export function mayRequest(state: State): boolean {
   if (master === null || groupState === null) return false;
   if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return false;
   if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return false;
-  // Without its disk the local monitor cannot write the group state for a token. Another server must take over.
-  return state.muted === null || !healthOf(state, master).isDown || !lacksToken(state, master);
+  if (state.muted === null) return true;
+  // Without its disk the local monitor cannot store its first group state, or one for a token. Another server must take
+  // over.
+  return !wouldForgetGroup(state) && !(healthOf(state, master).isDown && lacksToken(state, master));
 }
 
 /** The lease request for heartbeat `seq`. Call it only if `mayRequest`. */

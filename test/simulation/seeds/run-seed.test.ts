@@ -106,6 +106,7 @@ describe('a simulated world', () => {
     [830_000_478, MIXED, 'a sole voter dies while it stores the plan of a switchover'],
     [830_001_059, MIXED, 'the only peer sends one impossible epoch, and is then cut off'],
     [830_001_735, MIXED, 'a voter withdraws as it acknowledges a heartbeat, and the withdrawal is lost'],
+    [1_957_562_502, MIXED, 'a monitor that has lost its disk dies again before it has stored the group state'],
     [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
