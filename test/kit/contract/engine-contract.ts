@@ -15,6 +15,8 @@ export interface ContractServer {
   restart(): Promise<void>;
   /** Resolves with true if the server acknowledged the write. Waits as long as the server delays its answer. */
   write(key: string): Promise<boolean>;
+  /** Whether a write has reached the server and waits for the end of a hold. */
+  isWriteWaiting?(): Promise<boolean>;
   has(key: string): Promise<boolean>;
   /** What an operator does without Quorate. Required if the engine has data. */
   readonly byHand?: {
@@ -238,6 +240,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       await master.write('before');
       const held = done(await toMaster.hold(TIMEOUT_MS, TIMEOUT_MS));
       const waiting = master.write('waiting');
+      await waitFor('the write waits', () => master.isWriteWaiting?.() ?? true);
       await waitFor('the replica holds everything', async () => {
         return (answered(await toReplica.probe(TIMEOUT_MS)).position?.offset ?? -1) >= (held?.offset ?? 0);
       });

@@ -29,6 +29,7 @@ function contractServer(server: RedisProcess): ContractServer {
     kill: (signal) => server.kill(signal),
     restart: () => server.restart(),
     write: async (key) => (await server.cli('SET', key, 'value')) === 'OK',
+    isWriteWaiting: async () => /^blocked_clients:1\b/m.test(await server.cli('INFO', 'clients')),
     has: async (key) => (await server.cli('EXISTS', key)) === '1',
     byHand: {
       stopMonitor: () => Promise.resolve(),
