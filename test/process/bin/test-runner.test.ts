@@ -51,9 +51,11 @@ describe('mocha under the test runner', () => {
 
   for (const mode of ['serial', 'parallel'] as const) {
     it(`fails a test that leaves a rejection unhandled, in the mode ${mode}`, async () => {
-      const a = `it('a', (done) => { Promise.reject(new Error('lost')); setTimeout(done, 100); });`;
+      // The test never calls `done`, so nothing of it remains to run after the rejection has ended it.
+      const a = `it('a', (done) => { Promise.reject(new Error('lost')); });`;
       const { tally } = await run({ a, b: `it('b', () => {});` }, mode);
       expect(tally.failures.map(({ title }) => title)).to.deep.equal(['a']);
+      expect(tally.failures[0]?.error).to.include('lost');
     });
   }
 
