@@ -11,10 +11,12 @@ const UUID = '5f2c91d0-0000-11f1-8000-000000000001';
 describe('the recorded position of a Galera node', () => {
   const at = useTempDirectory();
   const read = () => readPosition(at('position'));
+  const runScript = () =>
+    runCommand(join(ROOT, 'bin/quorate-galera-position'), [at('position'), `--defaults-file=${at('my.cnf')}`]);
   const record = async (uuid?: string) => {
     if (uuid !== undefined) writeFileSync(at('grastate.dat'), `uuid:    ${uuid}\nseqno:   42\nsafe_to_bootstrap: 1\n`);
     writeFileSync(at('my.cnf'), `[mysqld]\ndatadir = ${at()}\n`);
-    await runCommand(join(ROOT, 'bin/quorate-galera-position'), [at('position'), `--defaults-file=${at('my.cnf')}`]);
+    await runScript();
     return read();
   };
 
@@ -32,5 +34,12 @@ describe('the recorded position of a Galera node', () => {
     expect(await record(UUID.replace(/\w/g, '0'))).to.equal('invalid');
     writeFileSync(at('sst_in_progress'), '');
     expect(await record(UUID)).to.equal('invalid');
+  });
+
+  it('is not taken from the default data directory when the options cannot be read', async () => {
+    await record(UUID);
+    rmSync(at('my.cnf'));
+    expect(await runScript().catch(String)).to.contain('Could not open required defaults file');
+    expect(await read()).to.equal('unrecorded');
   });
 });
