@@ -25,7 +25,7 @@ import { prepareCommand } from '../engines/postgres/agent/server/launcher.js';
 import { preparePasswordReader } from '../engines/postgres/agent/password-reader.js';
 import { keepPassfileCurrent } from '../engines/postgres/agent/passfile.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
-import { passwordOf } from '../engines/postgres/sql/session.js';
+import { loadDriver, passwordOf } from '../engines/postgres/sql/session.js';
 import { entryOf, keyringFile, parseKeyring, valuesInForce } from '../store/keyring.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
 import type { Resolver } from '../platform/endpoint/resolver.js';
@@ -96,7 +96,7 @@ async function serve(file: string, config: MonitorConfig): Promise<void> {
   if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to create its data directory');
   while (!existsSync(directory)) await pause(timers, 100);
   // Load the driver now: its files may be unreadable after dropping privileges.
-  await import('pg');
+  await loadDriver();
   process.umask(0o077);
   const sockets = managed.map(({ group }) => agentSocket({ directory, group: group.name }));
   for (const socket of sockets)

@@ -78,13 +78,20 @@ const SETTINGS =
   '-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=local ' +
   '-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed';
 
-/** Loads the driver lazily, because most monitors never need it. */
+/**
+ * Loads the driver on first use, because most monitors never need it. Later calls touch no file, so they work after the
+ * process has dropped its privileges. An `import()` in another module would look for the file again.
+ */
+export function loadDriver(): Promise<{ readonly Client: typeof PgClient }> {
+  return import('pg');
+}
+
 export function openSession(options: SessionOptions): Session {
   let socket = socketTo(options);
   const withLock = createMutex();
   let isOpen = true;
   const connecting = withEachPassword(options, async (password) => {
-    const { Client } = await import('pg');
+    const { Client } = await loadDriver();
     if (!isOpen) throw new Error('the connection was closed');
     socket.destroy();
     socket = socketTo(options);

@@ -28,7 +28,6 @@ import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../wait-for.js';
 import { warningsOn } from '../hosts/ts-command.js';
 
-const AGENT = join(ROOT, 'bin/quorate-postgres');
 const GROUP = 'main';
 
 /** Applied to all hosts. */
@@ -40,6 +39,8 @@ export interface HostOptions {
   readonly lines?: readonly string[];
   /** Shell code to run before the named PostgreSQL program. It can change the arguments. */
   readonly before?: Readonly<Record<string, string>>;
+  /** The directory in which Quorate is installed. */
+  readonly root?: string;
 }
 
 export interface HostLocation {
@@ -63,15 +64,17 @@ export class AgentHost implements ContractServer {
     promote: async () => void (await this.files.sql('select pg_promote()')),
   };
   readonly #location: HostLocation;
+  readonly #program: string;
   #note: GroupNote;
   #agent: ProcessHandle | null = null;
   #pulse: NodeJS.Timeout | undefined;
 
   /** Writes the configuration, and leaves the data directory empty. */
   constructor(location: HostLocation, options: HostOptions) {
-    const { lines = [], before = {} } = options;
+    const { lines = [], before = {}, root = ROOT } = options;
     const { address, dir, addresses } = location;
     this.#location = location;
+    this.#program = join(root, 'bin/quorate-postgres');
     this.id = idOf(address);
     this.#note = { servers: addresses.map(idOf), voters: [], master: null };
     mkdirSync(join(dir, 'quorate'), { recursive: true });
@@ -83,7 +86,7 @@ export class AgentHost implements ContractServer {
 
   /** Starts the agent, and sends it the group as a monitor would. */
   async startAgent(): Promise<void> {
-    this.#agent = await startProcess({ launch: this.files.agentLaunch(AGENT), timers });
+    this.#agent = await startProcess({ launch: this.files.agentLaunch(this.#program), timers });
     const updateGroup = () => this.send({ kind: 'status', group: this.#note });
     this.#pulse = setInterval(() => void updateGroup(), 500);
     await waitFor('the agent', async () => (await updateGroup()).kind === 'status');
