@@ -21,9 +21,10 @@ export class History {
     this.commit = this.#cleanHead();
   }
 
-  /** @returns the full hash, or null if `revision` is not a commit */
+  /** @returns the full hash, or null if `revision` is neither HEAD nor one of its ancestors */
   resolve(revision: string): string | null {
-    return this.#git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
+    const hash = this.#git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
+    return hash !== null && this.#git('merge-base', '--is-ancestor', hash, 'HEAD') !== null ? hash : null;
   }
 
   /**

@@ -9,13 +9,11 @@ import { Pool, type Started } from './side-by-side.js';
 import { filesOf, type CommandLine, type Suite } from './suites.js';
 
 export interface MachineOptions extends Pick<LaunchOptions, 'cwd' | 'stop' | 'env'> {
-  readonly history: History;
-  /** A run that selects some tests proves only part of a suite, so it is not recorded. */
+  /** Null if the results are not to be recorded. */
+  readonly history: History | null;
   readonly selection: Selection;
 }
 
-/** With one of these, a suite tests other programs than usual, so its result is not recorded. */
-const VARIABLES = ['ONLY', 'QUORATE_DEB', 'POSTGRES_BIN', 'MONGOD_BIN'];
 const KEPT_CHARACTERS = 4096;
 /** Linux may share the processors among sessions first, so the priority of the session is lowered too. */
 const AT_LOWEST_PRIORITY = 'echo 19 2> /dev/null > /proc/self/autogroup; exec nice -n 19 "$0" "$@"';
@@ -25,10 +23,7 @@ export function thisMachine({ history, selection, ...launching }: MachineOptions
   return {
     setUp: (command) => setUp(command, launching),
     start: (suite) => start(suite, selection, launching, pool),
-    record: (outcome) => {
-      const isVaried = VARIABLES.some((name) => name in process.env);
-      if (selection.grep === null && selection.paths.length === 0 && !isVaried) history.record(outcome);
-    },
+    record: (outcome) => history?.record(outcome),
     say,
     nowMs: () => performance.now(),
     stop: launching.stop,

@@ -16,7 +16,7 @@ import { renderSummary } from './summary.js';
 const history = new History(ROOT);
 
 try {
-  const options = readOptions(process.argv.slice(2), { isCi: process.env['CI'] === 'true', history, write });
+  const options = readOptions(process.argv.slice(2), { env: process.env, history, write });
   if (options.wantsList) list(options);
   else process.exitCode = await run(options);
 } catch (error) {
@@ -29,7 +29,7 @@ function list({ suites }: TestOptions): void {
   write(renderTextTable(['Suite', 'Part of', 'Content'], rows));
 }
 
-async function run({ suites, passedBefore, selection, isStrict }: TestOptions): Promise<number> {
+async function run({ suites, passedBefore, selection, isRecorded, isStrict }: TestOptions): Promise<number> {
   const stop = new AbortController();
   // One Ctrl-C arrives twice, from the terminal and from npm, so a second signal must not cut the clean-up short.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
@@ -37,7 +37,7 @@ async function run({ suites, passedBefore, selection, isStrict }: TestOptions): 
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => stop.abort());
   // The test files share what they build, such as the Debian package.
   const env = { TEST_BUILDS: mkdtempSync(join(tmpdir(), 'quorate-builds-')) };
-  const machine = thisMachine({ cwd: ROOT, stop: stop.signal, env, history, selection });
+  const machine = thisMachine({ cwd: ROOT, stop: stop.signal, env, history: isRecorded ? history : null, selection });
   const outcomes = await runSuites(suites, passedBefore, machine).finally(() =>
     rmSync(env.TEST_BUILDS, { recursive: true, force: true }),
   );

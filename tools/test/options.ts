@@ -12,6 +12,8 @@ export interface TestOptions {
   /** The names of the suites that `--resume` skips. */
   readonly passedBefore: ReadonlySet<string>;
   readonly selection: Selection;
+  /** False if the run selects tests or other programs, and therefore proves no suite. */
+  readonly isRecorded: boolean;
   /** Whether a suite that is not run fails the run. */
   readonly isStrict: boolean;
   readonly wantsList: boolean;
@@ -25,7 +27,7 @@ export interface Selection {
 }
 
 export interface Surroundings {
-  readonly isCi: boolean;
+  readonly env: NodeJS.ProcessEnv;
   readonly history: Pick<History, 'commit' | 'resolve' | 'passedAt'>;
   /** Receives the help and the usage errors. */
   readonly write: (text: string) => void;
@@ -37,8 +39,11 @@ export const COMMAND_OF: Readonly<Record<Stage, string>> = {
   all: 'npm run test:all',
 };
 
+/** With one of these, a suite tests other programs than usual. */
+const VARIABLES = ['ONLY', 'QUORATE_DEB', 'POSTGRES_BIN', 'MONGOD_BIN'];
+
 /** Throws a `CommanderError` after it has written the help or a usage error. */
-export function readOptions(args: readonly string[], { isCi, history, write }: Surroundings): TestOptions {
+export function readOptions(args: readonly string[], { env, history, write }: Surroundings): TestOptions {
   const command = new Command('npm run test:all --')
     .description('Runs test suites, and ends with a table. npm test and npm run check take the same arguments.')
     .argument('[suites...]', 'run only these suites, or these files and directories below test/')
@@ -54,14 +59,14 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
   const paths = words.filter((word) => word.includes('/')).map((path) => relative(ROOT, resolve(ROOT, path)));
   const names = words.filter((word) => !word.includes('/'));
   const { stage, list, resume, grep, strict } = command.opts();
+  const deviation = paths.length > 0 ? 'files' : grep === undefined ? VARIABLES.find((name) => name in env) : '--grep';
   const passedAt = (revision: string | true): ReadonlySet<string> => {
+    if (deviation !== undefined) return command.error(`error: --resume cannot be used with ${deviation}`);
+    if (history.commit === null)
+      return command.error('error: --resume needs a clean checkout of a commit; commit the changes first');
     const commit = revision === true ? history.commit : history.resolve(revision);
-    if (commit !== null) return history.passedAt(commit);
-    return command.error(
-      revision === true
-        ? 'error: the working tree is not a clean checkout of a commit; commit the changes, or use --resume COMMIT'
-        : `error: ${revision} is not a commit`,
-    );
+    if (commit === null) return command.error(`error: ${revision} is neither HEAD nor a commit before it`);
+    return history.passedAt(commit);
   };
   const unknown = names.find((wanted) => !SUITES.some(({ name }) => name === wanted));
   if (unknown !== undefined) command.error(`error: there is no suite ${unknown}; --list shows the suites`);
@@ -73,11 +78,16 @@ export function readOptions(args: readonly string[], { isCi, history, write }: S
   const empty = paths.find((path) => having([path]).length === 0);
   if (empty !== undefined)
     command.error(`error: ${empty} has no test of ${names.join(', ') || COMMAND_OF[stage]}${adviceFor(empty)}`);
+  const chosen = paths.length > 0 ? having(paths) : candidates;
+  const idle = names.find((name) => !chosen.includes(name));
+  if (idle !== undefined)
+    command.error(`error: the suite ${idle} has no test in ${paths.join(', ')}; run it separately`);
   return {
-    suites: chooseSuites(SUITES, paths.length > 0 ? having(paths) : candidates),
+    suites: chooseSuites(SUITES, chosen),
     passedBefore: resume === undefined ? new Set() : passedAt(resume),
     selection: { grep: grep ?? null, paths },
-    isStrict: strict === true || words.length > 0 || (isCi && stage !== 'all'),
+    isRecorded: deviation === undefined,
+    isStrict: strict === true || words.length > 0 || (env['CI'] === 'true' && stage !== 'all'),
     wantsList: list === true,
   };
 }
