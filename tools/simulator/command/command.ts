@@ -79,6 +79,11 @@ function toSimulation(flags: Flags): Simulation {
   const world = [...toArgs({ monitors, servers }), ...kind, ...toArgs({ upgrades: flags.upgrades })];
   if (flags.upgrades === true) rejectWith('--upgrades', kind);
   if (flags.mixed === true) rejectWith('--mixed', world);
+  if (flags.exhaustive === true)
+    rejectWith('--exhaustive', [
+      ...world,
+      ...toArgs({ mixed: flags.mixed, seed: flags.seed, seeds: flags.seeds, from: flags.from, clocks }),
+    ]);
   if (flags.whole === true)
     rejectWith('--whole', [
       ...world,
