@@ -32,6 +32,8 @@ export async function compile(files: readonly string[]): Promise<Compiled> {
       outdir,
       bundle: true,
       splitting: true,
+      // Otherwise `sideEffects` in package.json would drop a module that is imported only for its tests.
+      ignoreAnnotations: true,
       packages: 'external',
       platform: 'node',
       format: 'esm',

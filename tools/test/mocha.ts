@@ -100,7 +100,8 @@ export async function startMocha(run: MochaRun, options: LaunchOptions, pool: Po
   const compiled = await compile([...run.files, PLUGIN]).catch(toError);
   if (compiled instanceof Error)
     return { ended: Promise.resolve(failedWith('the tests cannot be compiled', compiled)) };
-  const env = { ...options.env, SHORT_TESTS: run.isShort ? '1' : '' };
+  // The user's options for mocha could leave tests out.
+  const env = { ...options.env, MOCHA_OPTIONS: '', SHORT_TESTS: run.isShort ? '1' : '' };
   const session = { ...run, compiled, directory: makeDirectory(), options: { ...options, env } };
   const batches = isSideBySide(run.mode) ? run.files.map((file) => [file]) : [run.files];
   const results: Promise<Result>[] = [];
