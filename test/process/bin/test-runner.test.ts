@@ -1,7 +1,7 @@
 // Real mocha on tiny files. Its output goes to a file, because `.ci/run` would count it as that of these tests.
 
 import { spawnSync } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { basename } from 'node:path';
 import { expect } from 'chai';
@@ -86,6 +86,20 @@ describe('mocha under the test runner', () => {
     });
   }
 
+  it('runs the tests of a module that is imported only for them', async () => {
+    writeFileSync(at('package.json'), '{ "sideEffects": false }');
+    writeFileSync(at('cases.ts'), `it('imported', () => {});`);
+    expect((await run({ a: `import './cases.js'; it('own', () => {});` })).tally.passed).to.equal(2);
+  });
+
+  it('lets the users of an isolated file reach a checkout in a private directory', () => {
+    mkdirSync(at('checkout'));
+    const asNobody = ['setpriv', '--reuid=65534', 'touch', '-c', at('checkout/absent')];
+    const options = { cwd: at('checkout'), env: { ...process.env, TMPDIR: '/run' } };
+    expect(spawnSync(`${ROOT}/tools/test/isolate.sh`, asNobody, options).status).to.equal(0);
+    expect(spawnSync('env', asNobody).status).to.equal(1);
+  });
+
   it('runs its exit handlers and leaves no process when it is interrupted', async () => {
     const a = `describe('a', () => {
       it('passes', () => {});
@@ -139,7 +153,8 @@ describe('mocha under the test runner', () => {
     });
     const output = openSync(at('output'), 'w');
     try {
-      return await runMocha({ files, mode, isShort: true }, { cwd: ROOT, stop, output, env: { SHARED: at() } });
+      const env = { SHARED: at(), MOCHA_OPTIONS: '--dry-run' };
+      return await runMocha({ files, mode, isShort: true }, { cwd: ROOT, stop, output, env });
     } finally {
       closeSync(output);
     }

@@ -1,6 +1,7 @@
 // Runs an address mover in a network namespace (`mover-host.ts`), and controls it with JSON lines.
 
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import type { VirtualAddressReport } from '../../../../src/host/virtual-address/mover.js';
@@ -41,7 +42,8 @@ export class MoverClient {
   ): Promise<MoverClient> {
     const command = [process.execPath, bundled('addresses/mover-host.ts'), JSON.stringify(addresses)];
     const client = new MoverClient(spawn('/usr/sbin/ip', [...network.inside(host), ...prefix, ...command]));
-    await client.next();
+    const exited = once(client.#child, 'close').then(() => Promise.reject(new Error('the mover exited at its start')));
+    await Promise.race([client.next(), exited]);
     return client;
   }
 
