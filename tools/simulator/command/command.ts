@@ -83,6 +83,7 @@ function toSimulation(flags: Flags): Simulation {
     rejectWith('--exhaustive', [
       ...world,
       ...toArgs({ mixed: flags.mixed, seed: flags.seed, seeds: flags.seeds, from: flags.from, clocks }),
+      ...toArgs({ jobs: flags.jobs, trace: flags.trace, stop: flags.stop }),
     ]);
   if (flags.whole === true)
     rejectWith('--whole', [
