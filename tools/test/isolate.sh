@@ -8,21 +8,26 @@ if (($$ != 1)); then
   exec setpriv --pdeathsig KILL unshare --net --pid --mount --ipc --fork --kill-child --mount-proc bash "$0" "$@"
 fi
 
-# Lets other users pass through a directory and those above it, in this mount namespace only. One that is closed to them,
-# such as /root, is covered with an open one that has the same entries.
+# Lets other users reach a directory, given by its real path, in this mount namespace only.
 open_path() {
-  local directory=$1 entry cover=/run/cover
-  [[ $directory == / ]] && return
-  if [[ $(stat -c %A "$directory") != *[xt] ]]; then
-    mkdir -p $cover
-    mount -t tmpfs -o mode=755 cover $cover
-    while IFS= read -r -d '' entry; do
-      if [[ -d $entry && ! -L $entry ]]; then mkdir "$cover/${entry##*/}"; else cp -P --attributes-only "$entry" $cover; fi
-      [[ -L $entry ]] || mount --rbind "$entry" "$cover/${entry##*/}"
-    done < <(find "$directory" -mindepth 1 -maxdepth 1 \( -type d -o -type f -o -type l \) -print0)
-    mount --move $cover "$directory"
+  local path=$1 parent=${1%/*}
+  [[ -n $parent ]] || return 0
+  open_path "$parent"
+  [[ $(stat -c %A "$parent") == *[xt] ]] || cover "$parent"
+  if [[ -L $path && -d $parent/$COVERED ]]; then
+    rm "$path"
+    mount -o X-mount.mkdir --rbind "$parent/$COVERED/${path##*/}" "$path"
   fi
-  open_path "$(dirname "$directory")"
+}
+
+# Covers a private directory, such as /root, with a public one. Its entries become links that only root can follow.
+COVERED=.covered/directory
+cover() {
+  mount -o X-mount.mkdir -t tmpfs -o mode=755 cover /run/cover
+  mkdir -m 700 "/run/cover/${COVERED%/*}"
+  mount -o X-mount.mkdir --rbind "$1" "/run/cover/$COVERED"
+  find "$1" -mindepth 1 -maxdepth 1 -printf "$COVERED/%f\0" | xargs -0 ln -s -t /run/cover
+  mount --move /run/cover "$1"
 }
 
 PATH=$PATH:/usr/sbin:/sbin
@@ -32,8 +37,7 @@ ip link set lo up
 mount -t tmpfs -o mode=755 run /run
 mkdir -m 1777 /run/lock
 # Some programs run as other users, from the checkout and with this Node.
-open_path "$(pwd -P)"
-open_path "$(dirname "$(realpath "$(command -v "$1")")")"
+for path in "$(pwd -P)" "$(dirname "$(realpath "$(command -v "$1")")")" "$(realpath "$TMPDIR")"; do open_path "$path"; done
 # The lab keeps the files of its hosts there, under names that are unique only within one PID namespace.
 mkdir -p /etc/netns
 mount -t tmpfs -o mode=755 netns /etc/netns

@@ -92,9 +92,10 @@ describe('mocha under the test runner', () => {
     expect((await run({ a: `import './cases.js'; it('own', () => {});` })).tally.passed).to.equal(2);
   });
 
-  it('lets the users of an isolated file reach a checkout in a private directory', () => {
-    mkdirSync(at('checkout'));
-    const asNobody = ['setpriv', '--reuid=65534', 'touch', '-c', at('checkout/absent')];
+  it('lets the users of an isolated file reach a checkout in a private directory, and nothing else there', () => {
+    for (const name of ['checkout', 'other']) mkdirSync(at(name));
+    const script = `test -d ${at('checkout')} && ! test -d ${at('other')}`;
+    const asNobody = ['setpriv', '--reuid=65534', 'sh', '-c', script];
     const options = { cwd: at('checkout'), env: { ...process.env, TMPDIR: '/run' } };
     expect(spawnSync(`${ROOT}/tools/test/isolate.sh`, asNobody, options).status).to.equal(0);
     expect(spawnSync('env', asNobody).status).to.equal(1);
