@@ -75,7 +75,7 @@ export class QuorateMover implements VirtualAddressMover {
   claim(untilMs: number, timeoutMs: number): Promise<VirtualAddressResult> {
     if (untilMs <= this.#options.timers.nowMs()) return Promise.resolve(failed('the lease has expired'));
     this.#untilMs = untilMs;
-    if (this.#claiming !== null) return this.#claiming;
+    if (this.#claiming !== null) return this.#claimAfter(this.#claiming, timeoutMs);
     const work = this.#claimAll(timeoutMs);
     this.#claiming = work;
     void work.finally(() => {
@@ -107,6 +107,13 @@ export class QuorateMover implements VirtualAddressMover {
       log.warn({ reason: result.reason }, 'cannot remove the virtual addresses: they remain until they expire');
     for (const assignment of this.#assignments) assignment.close();
     await Promise.all(this.#links.map((link) => link.close()));
+  }
+
+  /** The claim in progress gives the kernel an earlier deadline, and the next renewal may come only after that. */
+  async #claimAfter(current: Promise<VirtualAddressResult>, timeoutMs: number): Promise<VirtualAddressResult> {
+    const request = this.#request;
+    const result = await current;
+    return result.isDone && request === this.#request ? this.claim(this.#untilMs, timeoutMs) : result;
   }
 
   async #claimAll(timeoutMs: number): Promise<VirtualAddressResult> {

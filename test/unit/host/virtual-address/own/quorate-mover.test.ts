@@ -21,6 +21,13 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(timers.nowMs() + (link.armed?.afterMs ?? 0)).to.equal(740);
   });
 
+  it('gets the lifetime of a longer lease that comes during a renewal', async () => {
+    const { claim, mover, here } = moverWith();
+    await claim(3900);
+    await Promise.all([mover.claim(4900, 500), mover.claim(42_900, 500)]);
+    expect(here()[0]?.validSeconds).to.equal(42);
+  });
+
   it('is not added after the lease has expired', async () => {
     const { claim, timers, here } = moverWith();
     timers.advance(1000);
