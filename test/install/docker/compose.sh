@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs the lines $3 in the folder docker/ of the checkout $2, with the engine of the directory $1. `docker compose` runs
-# Debian's docker-compose, which does not know the line `name:` yet, and needs the option -T when there is no terminal.
+# Debian's docker-compose, which does not know the line `name:` yet.
 set -e
 export DOCKER_HOST="unix://$1/docker.sock"
 file="$1/compose.yaml"
@@ -9,7 +9,13 @@ cd "$2/docker"
 sed '/^name:/d; s/ipam: {/& options: { driver: host-local },/' compose.yaml > "$file"
 docker() {
   shift
-  if [ "$1" = exec ]; then shift; set -- exec -T "$@"; fi
-  docker-compose --project-name quorate --project-directory . --file "$file" "$@"
+  # docker-compose would pass `exec` to Docker's own client, which Debian packages only together with the daemon.
+  if [ "$1" = exec ]; then
+    container=quorate_$2_1
+    shift 2
+    podman --remote --url "$DOCKER_HOST" exec "$container" "$@"
+  else
+    docker-compose --project-name quorate --project-directory . --file "$file" "$@"
+  fi
 }
 eval "$3"
