@@ -12,8 +12,6 @@ describe('three monitors that replace redis-sentinel', () => {
   before(async () => {
     site = new SentinelSite();
     await site.migrate();
-    // The master refuses writes for a moment if its first lease comes late.
-    await waitFor('the first lease', () => site.log(1).includes('"msg":"unfence"'));
   });
   afterEach(() => client?.disconnect());
   after(() => site.close());

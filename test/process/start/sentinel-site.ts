@@ -4,9 +4,9 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { MANAGED } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../../kit/process/programs.js';
-import { Site } from '../../kit/process/site.js';
+import { GROUP, Site } from '../../kit/process/site.js';
 
-export const MASTER_NAME = 'mymaster';
+export const MASTER_NAME = GROUP;
 export const PASSWORD = 'for-operators';
 export const ALL = [1, 2, 3];
 
@@ -52,7 +52,7 @@ export class SentinelSite extends Site {
       appendFileSync(join(this.server(n).dir, 'redis.conf'), `${MANAGED}\n`);
       const file = this.configFile(n);
       const { stdout } = await ts('print', 'config', conf);
-      const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${8378 + n}\n  password: ${PASSWORD}\n`;
+      const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${endpointOf(n).port - 18_000}\n  password: ${PASSWORD}\n`;
       writeFileSync(file, stdout.replace('monitor:\n', `monitor:\n${own}`), { mode: 0o600 });
       await this.launch(n, 'quorated', ['--config', file]);
     }
@@ -62,6 +62,7 @@ export class SentinelSite extends Site {
       const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).startsWith('OK 3 ');
       await waitFor(`three voters, by monitor ${n}`, countsAll);
     }
+    await this.waitFor('a master that accepts writes', 1, ({ state }) => state === 'ok');
   }
 
   async ask(n: number, ...command: [string, ...string[]]): Promise<unknown> {
