@@ -113,7 +113,7 @@ export class QuorateMover implements VirtualAddressMover {
   async #claimAfter(current: Promise<VirtualAddressResult>, timeoutMs: number): Promise<VirtualAddressResult> {
     const request = this.#request;
     const result = await current;
-    return result.isDone && request === this.#request ? this.claim(this.#untilMs, timeoutMs) : result;
+    return request === this.#request ? this.claim(this.#untilMs, timeoutMs) : result;
   }
 
   async #claimAll(timeoutMs: number): Promise<VirtualAddressResult> {

@@ -224,15 +224,16 @@ describe('a virtual address that Quorate moves itself', () => {
     });
   }
 
-  it('is held although another address of the group cannot be added', async () => {
+  it('is held and renewed although another address of the group cannot be added', async () => {
     const two = [ADDRESS, '10.0.0.101'].map((address) => ({ address, prefix: 32, interfaceName: 'eth0' }));
-    const { claimAgainst, link, here } = moverWith(two);
+    const { claimAgainst, claim, mover, link, here } = moverWith(two);
     const result = await claimAgainst(frameOf(FOREIGN_MAC, '10.0.0.101'));
     expect(result)
       .to.have.property('reason')
       .that.matches(/^10\.0\.0\.101\/32: in use by another machine/);
-    expect(here()).to.have.length(1);
     expect(link.armed?.copies).to.have.length(1);
+    await Promise.all([mover.claim(4900, 500), claim(42_900)]);
+    expect(here().map(({ validSeconds }) => validSeconds)).to.deep.equal([42]);
   });
 
   it('is not claimed if frames cannot be sent, but is kept if it is already there', async () => {
