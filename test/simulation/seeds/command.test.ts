@@ -87,6 +87,7 @@ describe('npm run simulate', () => {
     [['--mixed', '--servers', '3'], '--mixed and --servers cannot be used together'],
     [['--mixed', '--members'], '--mixed and --members cannot be used together'],
     [['--exhaustive', '--seed', '4'], '--exhaustive and --seed cannot be used together'],
+    [['--exhaustive', '--trace'], '--exhaustive and --trace cannot be used together'],
     [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {

@@ -21,7 +21,8 @@ export async function runWhole(
     totals.commands += commands;
     totals.succeeded += succeeded;
     totals.faults += faults;
-    if (isTraced && seed === from + seeds - 1) io.stderr.write(`${trace.join('\n')}\n`);
+    const isLast = seed === from + seeds - 1 || (stopsAtViolation && violation !== null);
+    if (isTraced && isLast) io.stderr.write(`${trace.join('\n')}\n`);
     if (violation !== null) violations.push({ seed, ...violation });
     report(renderProgress(totals.seeds, seeds, violations));
   }
