@@ -1,7 +1,9 @@
 // Checks for what `bin/setup` cannot install. Each returns null, or what is missing with its remedy.
 
 import { spawnSync } from 'node:child_process';
+import { constants, statSync } from 'node:fs';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
+import { ROOT } from '../root.js';
 
 const TIMEOUT_MS = 30_000;
 
@@ -11,6 +13,12 @@ export function namespaceObstacle(): string | null {
   if (obstacle !== null || succeeds('unshare', ['--net', '--mount', '--pid', '--fork', '--mount-proc', 'true']))
     return obstacle;
   return 'root cannot create namespaces here: use a virtual machine, or start the container with --privileged';
+}
+
+/** Some tests run programs from the checkout as other users. `isolate.sh` opens only the directories above it. */
+export function privateCheckoutObstacle(): string | null {
+  const isPublic = ['', 'package.json'].every((name) => (statSync(ROOT + name).mode & constants.S_IROTH) !== 0);
+  return isPublic ? null : `other users cannot read the checkout: run umask 022 && chmod -R o+rX ${ROOT}`;
 }
 
 export function micromambaObstacle(): string | null {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { cgroupObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { ROOT } from '../root.js';
-import { micromambaObstacle, namespaceObstacle } from './needs.js';
+import { micromambaObstacle, namespaceObstacle, privateCheckoutObstacle } from './needs.js';
 
 /** A program and its arguments. It runs in the root of the checkout. */
 export type CommandLine = readonly [program: string, ...args: string[]];
@@ -63,10 +63,14 @@ const FRESH_SEEDS = { cores: 2000, whole: 50 };
 
 const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
 const FOR_HOSTS = [setUp('hosts'), ['tools/test/probe-kernel.sh', 'hosts']] as const;
-const WITH_SERVERS = { after: 'build', setup: FOR_SERVERS, needs: [namespaceObstacle] } as const;
+const WITH_SERVERS = {
+  after: 'build',
+  setup: FOR_SERVERS,
+  needs: [namespaceObstacle, privateCheckoutObstacle],
+} as const;
 const WITH_ENGINES = { ...WITH_SERVERS, setup: [...FOR_SERVERS, setUp('engines')] } as const;
 const WITH_HOSTS = { ...WITH_SERVERS, setup: FOR_HOSTS } as const;
-const WITH_CONDA = { ...WITH_SERVERS, needs: [namespaceObstacle, micromambaObstacle] } as const;
+const WITH_CONDA = { ...WITH_SERVERS, needs: [...WITH_SERVERS.needs, micromambaObstacle] } as const;
 
 /** The files that take longest come first, so that none of them runs alone at the end. */
 const SERVER_FILES = [
@@ -267,7 +271,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'the Helm chart on a cluster of three nodes',
     stage: 'all',
     after: 'build',
-    needs: [namespaceObstacle, cgroupObstacle, micromambaObstacle],
+    needs: [...WITH_CONDA.needs, cgroupObstacle],
     setup: [setUp('kubernetes')],
     work: long('serial', 'test/install/kubernetes/*.long.ts'),
   },
