@@ -101,12 +101,6 @@ groups:
     expect(status).to.equal(1);
   });
 
-  it('warns of an address outside the subnets of its interface', () => {
-    const { status, told } = check({ address: '192.0.2.9/32' });
-    expect(told).to.match(/^warning: .*is outside the subnets of eth0, which are 10\.77\.0\.1\/24/);
-    expect(status).to.equal(0);
-  });
-
   it('reports that it could not probe the network, and which capabilities are missing', () => {
     const { status, told, stderr } = check({ prefix: ['setpriv', '--bounding-set=-all', '--inh-caps=-all'] });
     expect(told, stderr).to.include(

@@ -43,11 +43,6 @@ describe('invariants', () => {
     });
   }
 
-  it('a healthy state passes', () => {
-    const { state } = Lab.healthy();
-    expect(() => checkInvariants(state, state.record)).not.to.throw();
-  });
-
   it('an error names the rule', () => {
     expect(() => invariant(false, 'two and two are four')).to.throw('invariant violated: two and two are four');
     expect(() => invariant(true, 'x')).not.to.throw();

@@ -6,11 +6,7 @@ const statOf = (command: string, state: string) =>
 const STAT = { parentPid: 1, startTicks: 987654, cpuTicks: 10 };
 
 describe('proc stat', () => {
-  it('gives the parent, the start time and the CPU time', () => {
-    expect(parseProcStat(statOf('redis-server', 'S'))).to.deep.equal(STAT);
-  });
-
-  it('works for a command name with spaces and parentheses', () => {
+  it('gives the parent, the start time and the CPU time, also after a command name with spaces and parentheses', () => {
     expect(parseProcStat(statOf('a) R 1 (b', 'S'))).to.deep.equal(STAT);
   });
 

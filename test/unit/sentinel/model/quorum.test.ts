@@ -7,7 +7,6 @@ describe('quorum', () => {
     const voters = place + 1;
     it(`the majority of ${voters} is ${majority}, so ${voters - majority} may fail`, () => {
       expect(majorityOf(voters)).to.equal(majority);
-      expect(majorityOf(voters)).to.equal(Math.floor(voters / 2) + 1);
     });
   }
 

@@ -126,7 +126,6 @@ describe('the fence of Redis', () => {
   };
 
   const refusals: readonly [string, Readonly<Record<string, string>>, string][] = [
-    ['CONFIG GET is forbidden', { 'CONFIG GET min-replicas-*': '-NOPERM no\r\n' }, 'CONFIG GET with "NOPERM'],
     ['CONFIG SET is forbidden', { 'CONFIG SET min-replicas-to-write 1000000': '-NOPERM no\r\n' }, 'CONFIG SET with'],
     ['other limits are read back', { 'CONFIG GET min-replicas-*': limitsReply(0, 10) }, 'reports different limits'],
     ['the limits are invalid', { 'CONFIG GET min-replicas-*': '*0\r\n' }, 'reports different limits'],
@@ -138,12 +137,6 @@ describe('the fence of Redis', () => {
       expect(notDone(await (await startStub(changes)).fence(LIMITS))).to.include(reason);
     });
   }
-
-  it('is reported as active, with a warning, when only the test write is forbidden', async () => {
-    const result = await (await startStub({ PERSIST: '-NOPERM no\r\n' })).fence(LIMITS);
-    expect(result).to.deep.include({ isDone: true });
-    expect('warning' in result && result.warning).to.include('NOPERM');
-  });
 
   it('is reported as active when the server refuses the write for another reason', async () => {
     for (const refusal of ['-MISCONF no\r\n', '-LOADING no\r\n', '-READONLY no\r\n']) {

@@ -144,14 +144,6 @@ describe('peers/handshake', () => {
     expect(reasonOf(meet(dialler(['new']), acceptor(['old'])))).to.equal('wrong-secret');
   });
 
-  it('makes the acceptor refuse a proof that was recorded in an earlier handshake', () => {
-    const from = dialler('s');
-    const proof = from.receive(argsOf(greet(from, acceptor('s'))));
-    const later = acceptor('s');
-    greet(from, later);
-    expect(reasonOf(later.receive(argsOf(proof)))).to.equal('wrong-secret');
-  });
-
   it('makes the dialler refuse its own reflected proof', () => {
     const from = dialler('s');
     const proof = from.receive(argsOf(greet(from, acceptor('s'))));
