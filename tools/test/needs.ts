@@ -6,6 +6,8 @@ import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
 import { ROOT } from '../root.js';
 
 const TIMEOUT_MS = 30_000;
+/** A program that changes only its user keeps the group of the checkout. */
+const READABLE = constants.S_IRGRP | constants.S_IROTH;
 
 /** Being root is not enough in a container, so this creates a namespace to find out. */
 export function namespaceObstacle(): string | null {
@@ -17,8 +19,8 @@ export function namespaceObstacle(): string | null {
 
 /** Some tests run programs from the checkout as other users. `isolate.sh` opens only the directories above it. */
 export function privateCheckoutObstacle(): string | null {
-  const isPublic = ['', 'package.json'].every((name) => (statSync(ROOT + name).mode & constants.S_IROTH) !== 0);
-  return isPublic ? null : `other users cannot read the checkout: run umask 022 && chmod -R o+rX ${ROOT}`;
+  const isPublic = ['', 'package.json'].every((name) => (statSync(ROOT + name).mode & READABLE) === READABLE);
+  return isPublic ? null : `other users cannot read the checkout: run umask 022 && chmod -R go+rX ${ROOT}`;
 }
 
 export function micromambaObstacle(): string | null {
