@@ -33,14 +33,13 @@ import { newGuard } from './state/guard-state.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
-import { evaluateLocalMonitor, missedAtMs } from './lease/unfenceable.js';
 import { mayBeRenewed, onLeased, onRelease } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseState } from './state/lease-state.js';
 import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
 import { isUnsupported } from './members/feature-level.js';
-import { isMember, votersOf } from './members/members.js';
+import { isMember, missedAtMs, votersOf } from './members/members.js';
 import { enrol, maybeHurry } from './members/liveness.js';
 import { createLiveness, type Liveness } from './state/liveness-state.js';
 import { newSleep } from './state/sleep-state.js';
@@ -92,6 +91,7 @@ export function create(config: CoreConfig, start: Start): State {
     pace: newPace(start.now + config.unixOffsetMs),
     lease: newLeaseState(config, start),
     guard: newGuard(start.now),
+    disarm: { isArmed: false, isStopping: false, recordedInEpoch: null },
     tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
     isRecovering: start.record === null,
@@ -102,7 +102,6 @@ export function create(config: CoreConfig, start: Start): State {
     peers: new Map(),
     leadership: { state: 'idle' },
     standDownUntilMs: start.now,
-    unfenceableSinceMs: null,
     unreportedSwitch: null,
     isOdown: false,
     isOdownReported: false,
@@ -220,12 +219,11 @@ function maintain(state: State): void {
   reconcileConnections(state);
 }
 
-/** Each verdict builds on the one before: a crash loop, each server (sdown), the quorum (odown), who can fence. */
+/** Each verdict builds on the one before: a crash loop, each server (sdown), and the quorum (odown). */
 function detectFailures(state: State): void {
   evaluateTenure(state);
   evaluateServers(state);
   evaluateMaster(state);
-  evaluateLocalMonitor(state);
 }
 
 /** Fences or unfences the local server. The virtual address follows the result. */
@@ -313,6 +311,9 @@ function onInput(state: State, input: Input): void {
       return;
     case 'restarting':
       return onRestarting(state);
+    case 'stopping':
+      state.disarm.isStopping = true;
+      return;
     case 'reconfigured':
       return onReconfigured(state, input);
     case 'clockSet':
@@ -401,7 +402,7 @@ function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
     durableEpoch,
     hasClosed: isClosed,
     linkChangedAtMs: state.now,
-    missedAtMs: isClosed ? null : Math.min(state.now, missedAtMs(state, monitor)),
+    missedAtMs: Math.min(state.now, missedAtMs(state, monitor)),
   });
   emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;

@@ -3,7 +3,6 @@
 import { newsDueAtMs } from './consensus/heartbeat.js';
 import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
-import { hostCheckAtMs } from './lease/unfenceable.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { livenessMs } from './members/members.js';
 import { firstLeaseMs, idleMs, spacedMs } from './members/pace.js';
@@ -55,7 +54,6 @@ function considerAwake(state: State, consider: (atMs: number) => void): void {
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
   consider(acquireByMs(state) + 1);
-  consider(hostCheckAtMs(state));
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);
   for (const { evaluateAfterMs } of state.requests.values()) {

@@ -47,6 +47,7 @@ export type {
 export type {
   ActionRefusal,
   ReplicaEligibility,
+  MasterNotStopped,
   MuteCause,
   Outcome,
   RefusedVote,
@@ -70,6 +71,7 @@ export { holdsLease, leaseEndMs, leaseInUse } from './lease/lease.js';
 export { mayHaveUnfenced } from './lease/token.js';
 export { waivedReplicas } from './fencing/waived-replicas.js';
 export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
+export { isReadyToStop } from './fencing/disarm.js';
 export type { WatchdogCommand } from './fencing/guard.js';
 export { actionTimeoutMs, isOverloaded } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects } from './pipeline.js';

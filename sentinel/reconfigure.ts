@@ -3,7 +3,7 @@
 
 import { enrol } from './members/liveness.js';
 import { isEnough, localServer } from './members/members.js';
-import { periodsOf, type CoreConfig } from './model/config.js';
+import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
 import type { MonitorId } from './model/ids.js';
 import { save, type State } from './state/state.js';
@@ -14,14 +14,13 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
   const config: CoreConfig = { ...input.config, unixOffsetMs: before.unixOffsetMs };
   state.config = config;
   const relied = state.lease.shorter ?? before.lease;
-  state.lease.shorter = relied !== null && relied.lengthMs < (config.lease?.lengthMs ?? 0) ? relied : null;
+  state.lease.shorter = relied.lengthMs < config.lease.lengthMs ? relied : null;
   state.lease.grantedMs.clear();
   setPeriods(state);
   // A voter grants a longer lease only once that length is on its disk.
-  if ((config.lease?.lengthMs ?? 0) > state.record.longestLeaseMs) save(state, {});
-  // Makes the local monitor pass the new limits to an unfenced master.
-  if (config.lease?.unfenceableMs !== before.lease?.unfenceableMs && state.guard.state === 'unfenced')
-    state.guard = { ...state.guard, minReplicas: null };
+  if (promiseMs(config) > state.record.longestLeaseMs) save(state, {});
+  // Another unfence passes any new limits to the master, and proves that its watchdog is armed.
+  if (state.guard.state === 'unfenced') state.guard = { ...state.guard, minReplicas: null };
   if (input.hasNewAddresses === true || config.hasVirtualAddress !== before.hasVirtualAddress)
     state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
   // Before the first group state, the members come from the settings.
@@ -36,7 +35,7 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
  */
 export function maybeAdoptLongerLease(state: State): void {
   const { config, lease, now, guard } = state;
-  if (lease.shorter === null || config.lease === null) return;
+  if (lease.shorter === null) return;
   const { lengthMs } = config.lease;
   const grants = (voter: MonitorId): boolean => voter === config.self || (lease.grantedMs.get(voter) ?? 0) >= lengthMs;
   const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
@@ -53,8 +52,6 @@ function setPeriods(state: State): void {
     ...periods,
     // Only every other heartbeat renews the shorter lease.
     heartbeatMs: shorter === null ? periods.heartbeatMs : periods.heartbeatMs / 2,
-    // A grace period that has ended must not begin again.
-    acquireLeaseMs: Math.min(periods.acquireLeaseMs, state.periods.acquireLeaseMs),
   };
   enrol(state);
   state.isHeartbeatDue = true;

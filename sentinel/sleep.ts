@@ -18,6 +18,8 @@ import {
   votersOf,
   whyCannotPromise,
 } from './members/members.js';
+import { disarmStep } from './fencing/disarm.js';
+import { promiseMs } from './model/config.js';
 import { isAdjusted } from './fencing/guard.js';
 import { compareGroupStates, isAtRest as isSettled, type GroupState } from './model/group-state.js';
 import type { MonitorId } from './model/ids.js';
@@ -106,8 +108,8 @@ function hasOpenWork(state: State): boolean {
   const { required, guaranteed } = acknowledgementsOf(state);
   return (
     joining.size + deferredVoteRequests.size + asked.open.size + divergences.size > 0 ||
-    (state.reset ?? state.unfenceableSinceMs ?? state.lease.shorter ?? lasting.refusal) !== null ||
-    soleVoterStep(state) !== null ||
+    (state.reset ?? state.lease.shorter ?? lasting.refusal) !== null ||
+    (soleVoterStep(state) ?? disarmStep(state)) !== null ||
     required !== guaranteed ||
     required !== (config.acknowledgements ?? required) ||
     !isVirtualAddressSettled(state)
@@ -125,11 +127,11 @@ function isOverdue(state: State, health: ServerHealth): boolean {
 /** Whether the local server is fenced or unfenced as it should be, under a lease that the links renew. */
 function isGuardSteady(state: State, { master }: GroupState): boolean {
   const { config, guard, lease, record } = state;
-  if (config.lease === null) return true;
+  if (config.isCluster === true) return true;
   // The length on disk shrinks only while requests are processed.
   const { localMonitor = config.self, lengthMs = 0 } = lease.given ?? {};
   const reportedMs = state.peers.get(localMonitor)?.heartbeat?.longestLeaseMs ?? 0;
-  if (record.longestLeaseMs >= 2 * Math.max(config.lease.lengthMs, lengthMs, reportedMs)) return false;
+  if (record.longestLeaseMs >= 2 * Math.max(promiseMs(config), lengthMs, reportedMs)) return false;
   if (localMaster(state) !== null) return guard.state === 'unfenced' && isAdjusted(state) && isLeaseSteady(state);
   const isFenced = localServer(state) === null || guard.state === 'fenced';
   return isFenced && (localMonitorOf(state, master) === null || lease.given?.isRenewed === true);
@@ -137,7 +139,7 @@ function isGuardSteady(state: State, { master }: GroupState): boolean {
 
 function isLeaseSteady(state: State): boolean {
   const { config, lease, pace } = state;
-  if (config.lease === null || pace.lateSinceMs !== null || !holdsLease(state)) return false;
+  if (pace.lateSinceMs !== null || !holdsLease(state)) return false;
   return lease.request?.lengthMs === requestedLengthMs(state, config.lease);
 }
 

@@ -20,11 +20,10 @@ import {
   leaseInUse,
   abstainsMsOf,
 } from '../lease/lease.js';
-import { isUnattended } from '../lease/unfenceable.js';
+import { disarmStep, isUnstoppable } from '../fencing/disarm.js';
 import {
   canLead,
   isEnough,
-  isLocalServer,
   isPresent,
   localMonitorOf,
   mutedReason,
@@ -79,7 +78,7 @@ export function causeToLead(state: State): Cause | null {
 
 /** The next change that brings the group state in line with the settings, or null. */
 export function dueAmendments(state: State): Amendments | null {
-  return acknowledgementsStep(state) ?? soleVoterStep(state);
+  return disarmStep(state) ?? acknowledgementsStep(state) ?? soleVoterStep(state);
 }
 
 /** Whether the voter is present and able to vote, and does not abstain for longer than a candidate can wait. */
@@ -156,17 +155,6 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
   return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
-/**
- * A master that accepts writes has no watchdog yet, and could be replaced as soon as there is a group state. So its local
- * monitor writes that, and arms the watchdog in the same step.
- */
-function mayFound(state: State): boolean {
-  const master = soleMaster(state);
-  if (master === null || hasPredecessor(state)) return false;
-  if (state.config.lease === null || healthOf(state, master).report?.isFenced === true) return true;
-  return isLocalServer(state, master) || isUnattended(state, master);
-}
-
 /** Even a single Redis Sentinel repoints servers, and could undo a failover. */
 function hasPredecessor(state: State): boolean {
   return state.config.isTakingOver === true && !state.config.voters.every((voter) => isPresent(state, voter));
@@ -174,7 +162,7 @@ function hasPredecessor(state: State): boolean {
 
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return mayFound(state) ? 'bootstrap' : null;
+  if (groupState === null) return soleMaster(state) !== null && !hasPredecessor(state) ? 'bootstrap' : null;
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
   if (isMemberChangeOrphaned(state, groupState) || groupState.proposal !== undefined) return 'resume';
   if (isEpochSuperseded(state, groupState)) return 'confirm';
@@ -201,7 +189,7 @@ function isMemberChangeOrphaned(state: State, { phase, next, master }: GroupStat
  */
 function isEpochSuperseded(state: State, groupState: GroupState): boolean {
   if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
-  const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * (leaseInUse(state)?.lengthMs ?? 0);
+  const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * leaseInUse(state).lengthMs;
   if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
   return leasableMaster(state) !== null && !shouldAbandon(state, groupState.master);
@@ -264,6 +252,8 @@ function canBeAgreed(state: State, master: ServerId): boolean {
 function canHelp(state: State, cause: Cause): boolean {
   const { groupState } = state.record;
   if (cause !== 'failover' && cause !== 'resume') return true;
+  if (groupState?.phase === 'promoting' && forcedTarget(groupState) === null && isUnstoppable(state))
+    return leasableMaster(state) !== null;
   if (successors(state).some((server) => isAcceptable(state, server) && !isFutile(state, server))) return true;
   if (cause === 'failover' || groupState === null) return false;
   if (groupState.target === null) return !isAtRest(groupState);

@@ -4,7 +4,7 @@ import { restoreAfterPromotion } from '../state/restore.js';
 import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { leadsEpoch } from './heartbeat.js';
-import { isFounded } from '../fencing/guard.js';
+import { firstDisarm } from '../fencing/disarm.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isEnough, isPresent, whyCannotPromise, serversOf, currentVoters, localMonitorOf } from '../members/members.js';
@@ -85,6 +85,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
     ...(firstPosition === undefined ? {} : { firstPosition }),
     ...settingsAfter(state, change),
     ...soleVoterAfter(state, change),
+    ...disarmAfter(state, change),
     ...shortLivedAfter(state, change),
     ...failedAfter(state, change, order),
     sinceUnixMs: isSame ? groupState.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
@@ -113,6 +114,13 @@ function soleVoterAfter(state: State, { master, members, amendment }: GroupState
     return {};
   if (master === groupState?.master) return { soleVoter };
   return isRuleOn(state.config, 'one-sole-voter') ? {} : { soleVoter: localMonitorOf(state, master) ?? undefined };
+}
+
+function disarmAfter(state: State, { master, amendment }: GroupStateChange): Amendment {
+  const { groupState } = state.record;
+  if (groupState === null) return firstDisarm(state, master);
+  const { isDisarmed } = { ...groupState, ...amendment };
+  return isDisarmed === true && master === groupState.master ? { isDisarmed } : {};
 }
 
 /** Records a master that is being replaced before it proved stable. */
@@ -281,8 +289,8 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   // Nobody gets a lease under the plan of a failover, but its leader may wait to hear of the old master's fence.
   if (groupState.phase === 'promoting' && masterFence(state) === null) sendHeartbeatSoon(state);
   else state.isHeartbeatDue = true;
-  // Only a new group gets a grace period for its first lease. A monitor that lost its disk had one at startup.
-  if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
+  if (before === null) state.groupStateSinceMs = state.now;
+  if (groupState.isDisarmed !== true) state.disarm.recordedInEpoch = null;
   state.corrections.clear();
   state.enforcement = null;
   reportMemberChanges(state, before, groupState);

@@ -1,6 +1,7 @@
 // Prevents a monitor from voting while its persistent state is missing, stale or unwritable, and recovers from that.
 
 import { isImpossible } from './epoch-check.js';
+import { promiseMs } from '../model/config.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { isMember, isPresent, votersOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
@@ -40,7 +41,7 @@ export function maybeRecoverState(state: State): void {
   const { record } = state;
   const votedFor = promised > record.promised ? null : record.votedFor;
   // After another restart the monitor must wait just as long.
-  const longestLeaseMs = Math.max(record.longestLeaseMs, state.config.lease?.lengthMs ?? 0, isFree ? 0 : owedMs);
+  const longestLeaseMs = Math.max(record.longestLeaseMs, promiseMs(state.config), isFree ? 0 : owedMs);
   save(state, { promised: promised as Epoch, votedFor, longestLeaseMs });
 }
 

@@ -67,7 +67,7 @@ export function maybeInspect(state: State, health: ServerHealth): void {
     return;
   }
   const isDue = now - health.inspectedAtMs >= INSPECTION_INTERVAL_MS;
-  if (!isDue || config.lease === null || !isLocalServer(state, health.server)) return;
+  if (!isDue || !isLocalServer(state, health.server)) return;
   health.inspectedAtMs = now;
   health.isInspecting = true;
   emit(state, { kind: 'inspect', server: health.server });
@@ -77,8 +77,9 @@ export function onInspected(state: State, server: ServerId, process: ProcessRepo
   const health = state.serverHealth.get(server);
   if (health === undefined) return;
   health.isInspecting = false;
-  // An earlier run of this monitor may have suspended the server, and nothing else would continue it.
-  if (process?.isStopped === true && !process.isBlockable && health.answeredAtMs === null)
+  // An earlier run of this monitor, or the guard process while this monitor hung, may have suspended the server. Nothing
+  // else would continue it.
+  if (process?.isStopped === true && !process.isBlockable && (health.answeredAtMs === null || health.isForgotten))
     state.guard = { ...state.guard, process: state.guard.process ?? 'suspended' };
   // An inspection is one sample. It also finds no work just after the end of the work, and while a command waits for a
   // page of memory.

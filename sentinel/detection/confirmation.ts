@@ -1,5 +1,6 @@
 // Delays an automatic failover: during a pause, for the confirmation delay, and after repeated failovers.
 
+import { isUnstoppable } from '../fencing/disarm.js';
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -16,7 +17,7 @@ import { isMasterFixed } from '../members/fixed-master.js';
 
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {
-  if (currentRestore(state) !== null) return false;
+  if (currentRestore(state) !== null || isUnstoppable(state)) return false;
   if (currentPause(state) !== null || awaitsOperator(state) || isMasterStillBest(state)) return false;
   return !isLossUnconfirmed(state) && currentBackoff(state) === null && !isBusyAgain(state) && !awaitsSoleCopy(state);
 }

@@ -1,9 +1,10 @@
 // Chooses a server for a forced promotion, and builds the refusals that suggest one.
 
+import { isUnstoppable } from '../fencing/disarm.js';
 import { serversOf, canPromote } from '../members/members.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
-import type { Outcome, Unfit } from '../model/outcome.js';
+import type { MasterNotStopped, Outcome, Unfit } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
@@ -57,8 +58,13 @@ export function noReplica(state: State): Outcome {
   };
 }
 
+export function masterNotStopped(state: State, master: ServerId): MasterNotStopped {
+  return { kind: 'masterNotStopped', master, forceCandidate: bestForcible(state) };
+}
+
 /** The refusal of a change that needs the master. It advises waiting only if a failover is possible. */
 export function masterDown(state: State, master: ServerId): Outcome {
+  if (state.isOdown && isUnstoppable(state)) return masterNotStopped(state, master);
   if (serversOf(state).length > 1 && hasNoSuccessor(state)) return noReplica(state);
   if (isMasterFixed(state)) return { kind: 'fixedMasterDown', master };
   return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };

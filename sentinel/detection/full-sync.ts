@@ -43,7 +43,7 @@ export function awaitsSave(state: State, server: ServerId, master: ServerId): bo
 }
 
 export function withholdsFullSyncs({ config, record: { groupState } }: State): boolean {
-  if (config.resyncsByItself !== true || config.lease === null || groupState === null) return false;
+  if (config.resyncsByItself !== true || groupState === null) return false;
   return isRuleOn(config, 'withhold-full-sync');
 }
 

@@ -110,12 +110,11 @@ function isAnotherAhead(state: State, master: ServerHealth): boolean {
 
 /**
  * The servers to compare a restarted master with. Normally only its successor, since a failover must not lose more than
- * it saves. While no failover is possible, all servers count, provided that the master can be fenced in the meantime.
+ * it saves. While no failover is possible, all servers count.
  */
 function rivalsOf(state: State): readonly ServerId[] {
   const [successor] = currentPause(state) === null ? successors(state) : [];
-  if (successor !== undefined) return [successor];
-  return state.config.lease === null ? [] : serversOf(state);
+  return successor === undefined ? serversOf(state) : [successor];
 }
 
 /** Whether a restarted master cannot be evaluated yet, because another server has not reported since `sinceMs`. */

@@ -20,7 +20,7 @@ import {
 } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
+import { isHeardByOthers, isLocalServer, isPresent, localMonitorOf, missedAtMs } from '../members/members.js';
 import { holdsLease, localMaster } from '../lease/lease.js';
 import {
   backPressureMs,
@@ -391,8 +391,14 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
     lease: leaseOf(state, localMonitor),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server) + backlogMs,
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
+    orphanedMs: isMaster && groupState.isDisarmed !== true ? orphanedMs(state, localMonitor) : 0,
     hasLostData: hasLostData(state, health),
   };
+}
+
+function orphanedMs(state: State, localMonitor: MonitorId | null): number {
+  if (localMonitor === null || isPresent(state, localMonitor) || isHeardByOthers(state, localMonitor)) return 0;
+  return state.now - Math.max(missedAtMs(state, localMonitor), state.pace.suspendedAtMs);
 }
 
 /**

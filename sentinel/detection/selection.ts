@@ -15,9 +15,9 @@ export interface Candidate {
   readonly place: number;
   /** Whether a majority of the voters reaches it, as clients will have to. */
   readonly isReachableByMajority: boolean;
-  /** Whether a monitor can promote it. With some engines only the monitor on the server's own host can. */
+  /** Whether its local monitor can promote it. */
   readonly isControllable: boolean;
-  /** Whether its local monitor is present and can get a lease, to unfence it; always true without leases. */
+  /** Whether its local monitor can get a lease, to unfence it. */
   readonly isGuarded: boolean;
   /** Whether its host is drained. */
   readonly isDrained?: boolean;

@@ -8,6 +8,7 @@ import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/group-state.js';
 import {
   canActOn,
+  isAttended,
   isHeardByOthers,
   isEnough,
   isPresent,
@@ -152,7 +153,7 @@ function wouldBeFull(state: State, server: ServerId): boolean {
 /** Whether the master has needed automatic switchover for at least `downAfterMs`. */
 function needsSwitchover(state: State, master: ServerId): boolean {
   const { refusingSinceMs } = healthOf(state, master);
-  const isLocalServer = state.config.lease !== null && localMonitorOf(state, master) === state.config.self;
+  const isLocalServer = localMonitorOf(state, master) === state.config.self;
   const sinceMs = isRefusing(healthOf(state, master)) ? refusingSinceMs : isLocalServer ? state.pace.lateSinceMs : null;
   return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
@@ -224,7 +225,7 @@ function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId
 
 /** Whether the server can be kept from accepting writes and serving full syncs while better data is awaited. */
 export function canBeHeldBack(state: State, server: ServerId): boolean {
-  return state.config.lease !== null && localMonitorOf(state, server) !== null;
+  return localMonitorOf(state, server) !== null;
 }
 
 /**
@@ -233,7 +234,7 @@ export function canBeHeldBack(state: State, server: ServerId): boolean {
  */
 export function isFutile(state: State, server: ServerId): boolean {
   const [{ groupState }, localMonitor] = [state.record, localMonitorOf(state, server)];
-  if (state.config.lease === null || groupState?.phase !== 'stable' || localMonitor === null) return false;
+  if (groupState?.phase !== 'stable' || localMonitor === null) return false;
   const lacksVoters = isPresent(state, localMonitor) && !hearsEnough(state, localMonitor);
   return lacksVoters && !isLost(state, viewsOf(state, groupState.master));
 }
@@ -284,7 +285,7 @@ export function isAnswering(state: State, server: ServerId): boolean {
 /** Whether the server responds, and is a master or can be made one. */
 export function canServe(state: State, server: ServerId): boolean {
   if (!isReachable(state, server)) return false;
-  return canActOn(state, server) || healthOf(state, server).report?.role === 'master';
+  return isAttended(state, server) || healthOf(state, server).report?.role === 'master';
 }
 
 /**
@@ -363,7 +364,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       place,
       isReachableByMajority: isReachable && mayBeReachableByMajority(state, server),
       isControllable: canPromote(state, server) && !isFaultyLocally(state, server),
-      isGuarded: state.config.lease === null || (localMonitor !== null && hearsEnough(state, localMonitor)),
+      isGuarded: localMonitor !== null && hearsEnough(state, localMonitor),
       isDrained: localMonitor !== null && isDrained(state, localMonitor) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),
       hasFailedRecently: pastFailureOf(state, server) !== null,
@@ -372,9 +373,9 @@ function candidatesOf(state: State): readonly Candidate[] {
   return candidates;
 }
 
-/** Whether only the local monitor can act on the server, and reports that it cannot. */
+/** Whether the server's local monitor reports that it cannot act on it. */
 function isFaultyLocally(state: State, server: ServerId): boolean {
-  const localMonitor = state.config.actsFrom === 'own-host' ? localMonitorOf(state, server) : null;
+  const localMonitor = localMonitorOf(state, server);
   return (
     localMonitor !== null &&
     viewsOf(state, server).some(({ monitor, view }) => monitor === localMonitor && view.fault !== null)

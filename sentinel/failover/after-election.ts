@@ -4,7 +4,6 @@ import { whyNoCheckpoint } from './checkpoint.js';
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import { unfenceableUntilMs } from '../lease/unfenceable.js';
 import { serversOf, currentVoters } from '../members/members.js';
 import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
 import { furthest, sharedLineage } from '../model/position.js';
@@ -50,6 +49,13 @@ export function beginRequested(state: State, epoch: Epoch, id: string): Leadersh
   state.votedHighWaterMark = null;
   const task = requestedTask(state, id);
   return task === null ? becomeLeader(state, epoch) : begin(state, epoch, { task, trail: [] });
+}
+
+/** Makes an amendment that is due, in an epoch that this monitor already leads. */
+export function beginAmendment(state: State, leadership: Leading): Leadership {
+  const [master, amendments] = [state.record.groupState?.master, dueAmendments(state)];
+  if (master === undefined || amendments === null) return leadership;
+  return begin(state, leadership.epoch, { task: { kind: 'amend', master, request: null, ...amendments }, trail: [] });
 }
 
 /** Every task except a rollback is first recorded on a majority. */
@@ -123,7 +129,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
   if (groupState.target === null) return unfinishedMembers(state, groupState);
   const isUndone = groupState.phase === 'switchover' && wasRolledBack(state, groupState.master, groupState.target);
   const isPromoted = isSeenPromoted(state, groupState.target);
-  const isServing = canServe(state, groupState.master) || mayTakeWrites(state, groupState.master);
+  const isServing = canServe(state, groupState.master) || !isFencedHere(state, groupState.master);
   if (groupState.phase === 'switchover' && (isUndone || !isPromoted) && isServing) {
     return { kind: 'rollback', master: groupState.master, abortCause: { kind: 'leaderLost' }, request: null };
   }
@@ -172,13 +178,14 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   const requested = intent.kind === 'request' ? requestedTask(state, intent.id) : null;
   if (requested !== null) return requested;
   // The master may have been lost during the election, whatever the election was for.
-  const isConfirmed = intent.kind === 'confirm' && confirmedMaster(state) !== null;
+  const isConfirmed = intent.kind === 'confirm' && leasableMaster(state) !== null;
   if (!isConfirmed && canReplace(state) && isFailoverAllowed(state)) {
     return failoverTo(state, chooseSuccessor(state, []), 'master-down');
   }
   const successor = intent.kind === 'auto-switchover' ? autoSwitchover(state) : null;
   if (successor !== null) return autoSwitchoverTask(state, successor);
-  const master = state.record.groupState === null ? soleMaster(state) : confirmedMaster(state);
+  // No voter promises a lease under the group state of an earlier epoch, so the master is confirmed in this one.
+  const master = state.record.groupState === null ? soleMaster(state) : leasableMaster(state);
   if (master === null) return null;
   const amendments = dueAmendments(state);
   if (amendments !== null) return { kind: 'amend', master, request: null, ...amendments };
@@ -195,26 +202,10 @@ function autoSwitchoverTask(state: State, target: ServerId): Task | null {
   return { kind: 'switchover', former, target, order, mark: null, held: null, request: null };
 }
 
-/** Whether the master is lost, and accepts no more writes. */
+/** Whether the master is lost. The votes do not rule out that it is local and unfenced. */
 function canReplace(state: State): boolean {
   const { groupState } = state.record;
-  return state.isOdown && groupState !== null && !mayTakeWrites(state, groupState.master);
-}
-
-/**
- * Cases that the votes do not rule out: the master is local and unfenced, or is unfenceable and went silent after the
- * vote.
- */
-function mayTakeWrites(state: State, master: ServerId): boolean {
-  return !isFencedHere(state, master) || state.now < unfenceableUntilMs(state);
-}
-
-/**
- * The current master, to be confirmed in a group state of the new epoch. Without that group state it would get no
- * lease: no voter promises one under an older epoch.
- */
-function confirmedMaster(state: State): ServerId | null {
-  return state.config.lease === null ? null : leasableMaster(state);
+  return state.isOdown && groupState !== null && isFencedHere(state, groupState.master);
 }
 
 function failoverTo(state: State, target: ServerId | null, cause: 'master-down' | 'resumed'): Task | null {

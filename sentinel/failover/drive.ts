@@ -5,24 +5,20 @@ import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
 import { isWinning, haveVotersChanged, tally } from '../consensus/election.js';
 import { REMOVAL_TIMEOUT_MS, maybeMarkRemoval, whyNotRemovable } from './data-quorum.js';
-import { confirmByMs, needsPowerFence } from './power-fence.js';
+import { confirmByMs, needsFenceProof } from './fence-proof.js';
+import { highestKnown } from '../consensus/epoch-check.js';
+import { promiseMs } from '../model/config.js';
 import { fire, type LeadershipEvent } from './transitions.js';
 import { masterAfter, awaitedAction } from './underway.js';
-import {
-  ANNOUNCE_TIMEOUT_MS,
-  isLocalMonitorUnfencing,
-  isLeftFenced,
-  isMasterWritable,
-} from '../fencing/master-writable.js';
+import { ANNOUNCE_TIMEOUT_MS, isLocalMonitorUnfencing, isMasterWritable } from '../fencing/master-writable.js';
 import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
 import { maxLengthMs } from '../lease/lease-length.js';
-import { isLocalMonitorGone } from '../lease/unfenceable.js';
-import { canPromote, isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
+import { canPromote, isMember, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
-import { isAnswering, hasLostWrites } from '../detection/successor.js';
+import { hasLostWrites } from '../detection/successor.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { probeSoon } from '../detection/probe.js';
@@ -46,6 +42,8 @@ function dueEvent(state: State): LeadershipEvent | null {
     case 'idle':
     case 'leading': {
       const cause = causeToLead(state);
+      if (cause === 'amend' && leadership.state === 'leading' && highestKnown(state) === leadership.epoch)
+        return { kind: 'amendmentDue' };
       return cause === null ? null : { kind: 'leaderNeeded', cause };
     }
     case 'looking':
@@ -103,7 +101,7 @@ function whileUnderway(state: State, leadership: Underway): LeadershipEvent | nu
 }
 
 function whileConfirming(state: State, leadership: Underway): LeadershipEvent | null {
-  if (!needsPowerFence(state, leadership)) return { kind: 'fenced' };
+  if (!needsFenceProof(state, leadership)) return { kind: 'fenced' };
   return state.now >= confirmByMs(state, leadership) ? { kind: 'timeout' } : null;
 }
 
@@ -129,8 +127,7 @@ function whenCaughtUp(state: State, { task }: Underway): LeadershipEvent {
 
 function whileActivating(state: State, leadership: Underway): LeadershipEvent | null {
   if (isMasterWritable(state)) return { kind: 'writable' };
-  if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
-  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'timeout' };
+  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS) return { kind: 'timeout' };
   // Probes would only slow down the local monitor while it unfences the master.
   if (!isLocalMonitorUnfencing(state))
     hurry(
@@ -138,26 +135,6 @@ function whileActivating(state: State, leadership: Underway): LeadershipEvent | 
       serversOf(state).filter((server) => !healthOf(state, server).isDown),
     );
   return null;
-}
-
-/**
- * The leader unfences the master only right after a response, because a hung server would execute the command on
- * waking, possibly after being replaced. It waits for that response until the master is down.
- */
-function whileLeftFenced(state: State, master: ServerId): LeadershipEvent | null {
-  const health = healthOf(state, master);
-  if (health.answeredAtMs === state.now) return { kind: 'unmonitored' };
-  if (health.isDown && !isAnswering(state, master)) return { kind: 'timeout' };
-  hurry(state, [master]);
-  return null;
-}
-
-/** Whether the master's local monitor is silent but not known to be gone. The leader waits for such a local monitor. */
-function isLocalMonitorMissed(state: State): boolean {
-  const master = state.record.groupState?.master;
-  if (master === undefined || healthOf(state, master).isDown) return false;
-  const localMonitor = localMonitorOf(state, master);
-  return localMonitor !== null && !isPresent(state, localMonitor) && !isLocalMonitorGone(state, master);
 }
 
 function whileWriting(
@@ -191,7 +168,7 @@ function recordingMs(state: State, { task }: Underway): number {
 function longestLeaseMs(state: State): number {
   const { config, record, peers } = state;
   const reported = [...peers.values()].map(({ heartbeat }) => heartbeat?.longestLeaseMs ?? 0);
-  return Math.min(maxLengthMs(config), Math.max(config.lease?.lengthMs ?? 0, record.longestLeaseMs, ...reported));
+  return Math.min(maxLengthMs(config), Math.max(promiseMs(config), record.longestLeaseMs, ...reported));
 }
 
 /** Probes the servers back to back, unless other work is waiting. */

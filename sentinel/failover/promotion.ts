@@ -2,7 +2,8 @@
 
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
 import { approach, rollBack } from './switchover.js';
-import { needsPowerFence } from './power-fence.js';
+import { needsFenceProof } from './fence-proof.js';
+import { noteRecorded } from '../fencing/disarm.js';
 import { begin } from './after-election.js';
 import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
@@ -29,7 +30,8 @@ const TRIES = 2;
 /** Executes the plan once a majority has it on disk. */
 export function afterRecording(state: State, leadership: Underway): Leadership {
   const { task } = leadership;
-  if (needsPowerFence(state, leadership)) return proceed(state, leadership, 'confirming');
+  if (leadership.write !== null) noteRecorded(state, leadership.write.groupState);
+  if (needsFenceProof(state, leadership)) return proceed(state, leadership, 'confirming');
   if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
   if (task.kind === 'switchover') return approach(state, leadership);
   if (task.kind === 'members') return enterMembers(state, leadership, task);
@@ -116,18 +118,6 @@ export function awaitActivation(state: State, leadership: Underway): Underway {
     amendment: { soleVoter },
   } as const;
   return proceedWriting(state, leadership, 'committing', nextGroupState(state, leadership.epoch, change));
-}
-
-/** The new master is committed but its local monitor is dead, so the leader unfences it. */
-export function unfenceAsLeader(state: State, leadership: Underway): Underway {
-  emit(state, { kind: 'unfence', server: masterAfter(leadership.task) });
-  return proceed(state, leadership, 'unfencing');
-}
-
-/** The master accepts writes. */
-export function onUnfenced(state: State, leadership: Underway): Leading {
-  emitEvent(state, { kind: 'serverUnfenced', server: masterAfter(leadership.task) });
-  return finish(state, leadership);
 }
 
 /** Reports the task's completion, replies to its requests and returns to `leading`. */

@@ -1,11 +1,12 @@
-// Delegates a leader's actions to each server's local monitor, for engines that can only be controlled locally.
+// Delegates a leader's actions to each server's local monitor: every promotion, and the other actions for engines that
+// can only be controlled locally.
 
 import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
 import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { actionTimeoutMs, writeMs } from '../members/pace.js';
-import type { DelegatedAction, ServerAction } from '../model/action.js';
+import type { DelegatedAction } from '../model/action.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
@@ -26,45 +27,29 @@ type Performed = Extract<Input, { readonly kind: 'performed' }>;
  * core.
  */
 export function delegateActions(state: State): void {
-  if (state.config.actsFrom !== 'own-host') return;
-  state.effects = state.effects.flatMap((effect) =>
-    isLeadersAction(effect) && !isLocalServer(state, effect.server) ? ask(state, effect) : effect,
-  );
+  if (state.effects.some((effect) => isDelegated(state, effect)))
+    state.effects = state.effects.flatMap((effect) => (isDelegated(state, effect) ? ask(state, effect) : effect));
   maybeResendRequest(state);
 }
 
-/** Only the local monitor fences a server and saves its diverged writes, and power fencing needs no local monitor. */
-type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'wake' | 'saveDivergedWrites' | 'powerOff' }>;
-
-/** Which actions a leader can delegate. */
-const IS_DELEGATED: Readonly<Record<LeadersAction['kind'], boolean>> = {
-  promote: true,
-  follow: true,
-  hold: true,
-  resume: true,
-  unfence: false,
-};
-
-function isLeadersAction(effect: Effect): effect is LeadersAction {
-  return Object.hasOwn(IS_DELEGATED, effect.kind);
-}
-
-function isDelegated(action: LeadersAction): action is DelegatedAction {
-  return IS_DELEGATED[action.kind];
+function isDelegated(state: State, effect: Effect): effect is DelegatedAction {
+  const isReconfiguration = effect.kind === 'follow' || effect.kind === 'hold' || effect.kind === 'resume';
+  const isLocalOnly = effect.kind === 'promote' || (isReconfiguration && state.config.actsFrom === 'own-host');
+  return isLocalOnly && !isLocalServer(state, effect.server);
 }
 
 /** Allows for clock drift: at least this fraction of a locally measured interval has elapsed on every other clock. */
 const CLOCK_DRIFT_FACTOR = 0.9;
 
 /** The request to the local monitor. If there is none, returns nothing, and the action fails in the next step. */
-function ask(state: State, action: LeadersAction): readonly Effect[] {
+function ask(state: State, action: DelegatedAction): readonly Effect[] {
   const { asked, now } = state;
   const { kind, server } = action;
   const localMonitor = localMonitorOf(state, server);
   const epoch = leadsEpoch(state);
   const heard = localMonitor === null ? null : latestHeard(state, localMonitor);
   asked.seq += 1;
-  if (!isDelegated(action) || localMonitor === null || epoch === null || heard === null) {
+  if (localMonitor === null || epoch === null || heard === null) {
     asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor: null, untilMs: now + 1 });
     return [];
   }

@@ -8,6 +8,7 @@ import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
 import { isSavingCheckpoint, whyNoCheckpoint } from './checkpoint.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
+import { isUnstoppable } from '../fencing/disarm.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isUnusable, leaseForbids, abstainsMsOf } from '../lease/lease.js';
@@ -41,7 +42,7 @@ import {
   successors,
   whyUnfit,
 } from '../detection/successor.js';
-import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
+import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../detection/force.js';
 import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { unchangedPause } from '../state/pause.js';
@@ -150,7 +151,7 @@ function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
  * prevent that.
  */
 function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
-  if (state.config.lease === null || state.tenureSinceMs <= sinceMs || state.isOdown) return false;
+  if (state.tenureSinceMs <= sinceMs || state.isOdown) return false;
   return (usableLocalMonitor(state) ?? state.config.self) !== state.config.self;
 }
 
@@ -334,6 +335,7 @@ function impossible(state: State, change: Change): Outcome | null {
   const { master } = groupState;
   if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
   if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterSuspect', master };
+  if (state.isOdown && isUnstoppable(state)) return masterNotStopped(state, master);
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
@@ -362,7 +364,7 @@ function impossiblePause(state: State, pause: Pause | null): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
   if (!state.isOdown) return null;
-  if (pause !== null || isMasterFixed(state)) return masterDown(state, groupState.master);
+  if (pause !== null || isMasterFixed(state) || isUnstoppable(state)) return masterDown(state, groupState.master);
   return successors(state).length > 0 ? null : noReplica(state);
 }
 

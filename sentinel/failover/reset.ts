@@ -17,6 +17,7 @@ import {
   voterCounts,
 } from '../members/members.js';
 import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
+import { promiseMs } from '../model/config.js';
 import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import { compareGroupStates, type Membership } from '../model/group-state.js';
@@ -60,7 +61,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   const master = isPromotion ? bestForcible(state, members.order) : groupState.master;
   if (master === null) return { kind: 'noServerLeft' };
   const leases = [record, ...beats].map(({ longestLeaseMs }) => longestLeaseMs);
-  const waitMs = Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0, config.lease?.unfenceableMs ?? 0, ...leases);
+  const waitMs = Math.max(config.downAfterMs, promiseMs(config), ...leases);
   return whyUnusable(state, members) ?? { kind: 'plan', lost, members, master, isPromotion, waitMs };
 }
 

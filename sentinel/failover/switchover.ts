@@ -9,7 +9,7 @@
 import type { Leadership, Task, Idle, Underway } from '../state/leadership.js';
 import { isOutOfLease } from '../fencing/guard.js';
 import { begin } from './after-election.js';
-import { canActOn } from '../members/members.js';
+import { isAttended } from '../members/members.js';
 import { actionTimeoutMs, catchUpMs, backOffAfterFailure } from '../members/pace.js';
 import { reachIn } from '../model/position.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
@@ -138,13 +138,13 @@ export function onRolledBack(state: State, leadership: Underway): Underway {
 
 /**
  * The old master did not confirm the rollback. Retries, or promotes another server if it can no longer accept writes.
- * The rollback counts as complete if no monitor can act on the server but it is still a master, or if it is suspended
+ * The rollback counts as complete if the server's local monitor is absent but it is still a master, or if it is suspended
  * and cannot be replaced. A stale report proves nothing, because the previous leader may have demoted the server since.
  */
 export function onRollbackFailed(state: State, leadership: Underway): Underway | Idle {
   const { task } = leadership;
   const former = masterAfter(task);
-  const isUnchanged = !canActOn(state, former) && canServe(state, former) && hasFreshReport(state, former);
+  const isUnchanged = !isAttended(state, former) && canServe(state, former) && hasFreshReport(state, former);
   if (isUnchanged || strandedMaster(state) === former) return onRolledBack(state, leadership);
   if (task.kind === 'rollback' && !isOutOfLease(state, task.master)) return retryRollback(state, leadership, task);
   const { request } = task;

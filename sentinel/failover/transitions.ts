@@ -25,17 +25,9 @@ import {
   onRollbackFailed,
 } from './switchover.js';
 import { membershipOf } from '../members/membership.js';
-import { begin, beginRequested, onElected } from './after-election.js';
-import {
-  afterRecording,
-  awaitActivation,
-  finish,
-  onUnfenced,
-  onPromoted,
-  onPromotionFailed,
-  unfenceAsLeader,
-} from './promotion.js';
-import { onPoweredOff, onPowerFenceFailed, powerOff } from './power-fence.js';
+import { begin, beginAmendment, beginRequested, onElected } from './after-election.js';
+import { afterRecording, awaitActivation, finish, onPromoted, onPromotionFailed } from './promotion.js';
+import { onFenceUnconfirmed, onPoweredOff, onPowerFenceFailed } from './fence-proof.js';
 import { masterAfter, proceedPromoting } from './underway.js';
 import { backOffAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
@@ -49,6 +41,7 @@ import { probeNow } from '../detection/probe.js';
 
 export type LeadershipEvent =
   | { readonly kind: 'leaderNeeded'; readonly cause: Cause }
+  | { readonly kind: 'amendmentDue' }
   | { readonly kind: 'cancelled' }
   | { readonly kind: 'campaignDue' }
   | { readonly kind: 'requested'; readonly id: string }
@@ -61,7 +54,6 @@ export type LeadershipEvent =
   | { readonly kind: 'fenced' }
   | { readonly kind: 'streaming' }
   | { readonly kind: 'writable' }
-  | { readonly kind: 'unmonitored' }
   | { readonly kind: 'caughtUp' }
   | { readonly kind: 'timeout' }
   | { readonly kind: 'deposed' };
@@ -87,7 +79,6 @@ const UNDERWAY = [
   'reverting',
   'committing',
   'activating',
-  'unfencing',
 ] as const;
 
 export const TRANSITIONS: readonly Transition[] = [
@@ -95,6 +86,10 @@ export const TRANSITIONS: readonly Transition[] = [
   row('leading', 'leaderNeeded', ['looking'], {
     why: 'the group needs an election, even under the current leader',
     act: startLooking,
+  }),
+  row('leading', 'amendmentDue', ['recording', 'leading'], {
+    why: 'the group state must follow a setting or the watchdog, and the leader holds the lease',
+    act: beginAmendment,
   }),
   row('looking', 'leaderNeeded', ['looking'], { why: 'the cause has changed', act: startLooking }),
   row('looking', 'cancelled', ['idle'], { why: 'the cause is gone, or another monitor takes over', act: becomeIdle }),
@@ -144,9 +139,9 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'the lost master’s local monitor has confirmed its fence',
     act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
   }),
-  row('confirming', 'timeout', ['fencing'], {
-    why: 'no fence is confirmed, so the host is powered off',
-    act: powerOff,
+  row('confirming', 'timeout', ['fencing', 'idle'], {
+    why: 'no fence is confirmed, so the host is powered off; without a power fence, nobody is promoted',
+    act: onFenceUnconfirmed,
   }),
   row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
   row('fencing', 'failed', ['idle'], { why: 'the host could not be powered off', act: onPowerFenceFailed }),
@@ -189,15 +184,6 @@ export const TRANSITIONS: readonly Transition[] = [
   row('activating', 'writable', ['leading'], { why: 'the master accepts writes', act: finish }),
   row('activating', 'timeout', ['leading'], {
     why: 'the master does not accept writes yet: its local monitor will unfence it',
-    act: finish,
-  }),
-  row('activating', 'unmonitored', ['unfencing'], {
-    why: 'no local monitor can unfence the master, so the leader does it',
-    act: unfenceAsLeader,
-  }),
-  row('unfencing', 'done', ['leading'], { why: 'the master accepts writes', act: onUnfenced }),
-  row('unfencing', 'failed', ['leading'], {
-    why: 'the master cannot be unfenced: it will soon count as down',
     act: finish,
   }),
   ...UNDERWAY.map((from) =>

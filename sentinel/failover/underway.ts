@@ -4,7 +4,6 @@ import type { Task, Underway, Write } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
 import type { Action, ServerAction } from '../model/action.js';
 import { startWrite } from '../consensus/group-state-write.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import type { GroupState } from '../model/group-state.js';
 import { sourceFor } from '../detection/successor.js';
@@ -51,14 +50,10 @@ function catchUpOf(state: State, server: ServerId): CatchUp {
   return { ...(witnesses > 0 && { witnesses }), ...(source !== null && { source }) };
 }
 
-/**
- * Requests a promotion. With leases the promoted server stays fenced, because the command may arrive after another
- * server has become master.
- */
+/** The promoted server stays fenced, because the command may arrive after another server has become master. */
 export function emitPromote(state: State, server: ServerId, catchUp: CatchUp = {}): void {
-  const unfences = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
   const isReturn = server === state.record.groupState?.master;
-  emit(state, { kind: 'promote', server, unfences, isReturn, ...catchUp });
+  emit(state, { kind: 'promote', server, isReturn, ...catchUp });
 }
 
 /** The action that the leader is waiting for. It ignores the results of all others. */
@@ -66,7 +61,6 @@ export function awaitedAction({ leadership, record }: State): { action: Action; 
   if (!('task' in leadership)) return null;
   const { state, task } = leadership;
   if (state === 'fencing') return record.groupState && { action: 'powerOff', server: record.groupState.master };
-  if (state === 'unfencing') return { action: 'unfence', server: masterAfter(task) };
   if (state === 'reverting') return task.kind === 'rollback' ? { action: 'promote', server: task.master } : null;
   if (task.kind === 'failover') return state === 'promoting' ? { action: 'promote', server: task.target } : null;
   if (task.kind !== 'switchover') return null;

@@ -3,18 +3,11 @@
 import { isDataReplaced } from '../state/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
-import {
-  acquireByMs,
-  holdsLease,
-  isUnusable,
-  isAcquiringLease,
-  localMaster,
-  releaseLease,
-  wouldForgetGroup,
-} from '../lease/lease.js';
+import { awaitsDisarm, isWatchdogWaived, mayDisarm } from './disarm.js';
+import { holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
-import type { ActionResult } from '../model/action.js';
+import type { ActionResult, ServerAction } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, withLastResort, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
@@ -41,9 +34,8 @@ const FORBIDDEN_MS = 2000;
 /** Minimum interval between changes to an unfenced server's required replica count, even after a failed one. */
 const ADJUST_MS = 1000;
 
-/** The local server, even after this host's removal; null if there is none or leases are disabled. */
+/** The local server, even after this host's removal; null if there is none. */
 function guardedServer(state: State): ServerId | null {
-  if (state.config.lease === null) return null;
   const removal = ownRemoval(state);
   return removal === null ? localServer(state) : removal.server;
 }
@@ -61,7 +53,7 @@ export function isFencedHere(state: State, master: ServerId): boolean {
  * counts.
  */
 export function isOutOfLease(state: State, master: ServerId): boolean {
-  return state.config.lease === null || (guardedServer(state) === master && isOutOfServiceHere(state));
+  return guardedServer(state) === master && isOutOfServiceHere(state);
 }
 
 function isOutOfServiceHere(state: State): boolean {
@@ -75,6 +67,7 @@ export function reconcileGuard(state: State): void {
   if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
   if (server === null) return;
   noteProcess(state, server);
+  if (isWatchdogWaived(state)) state.disarm.isArmed = false;
   // A pending unfence may still reach the server's next process, so hold the lease until it completes.
   if (isGone(state, server) && !['fenced', 'unfencing'].includes(state.guard.state)) become(state, 'fenced');
   if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
@@ -82,8 +75,8 @@ export function reconcileGuard(state: State): void {
   if (isGone(state, server)) return;
   if (shouldWake(state, server)) return maybeWake(state, server);
   if (holdsLease(state) && isSpared(state, server)) return;
-  if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
-  else maybeFence(state, server);
+  if (!shouldUnfence(state, server) || lacksToken(state, server)) maybeFence(state, server);
+  else if (!awaitsDisarm(state, server)) maybeUnfence(state, server);
 }
 
 /** Whether the local server would be unfenced if the group state had a fencing token for it. */
@@ -94,54 +87,32 @@ export function awaitsToken(state: State): boolean {
 
 /** A command for the watchdog, which blocks the local server's traffic even if this monitor is dead. */
 export type WatchdogCommand =
+  /** Allow traffic until `untilMs` on the monotonic clock, then block it. */
+  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
   /**
-   * Allow traffic until `untilMs` on the monotonic clock, then block it. `isProvisional`: the server of a new group waits
-   * for its first lease.
-   */
-  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number; readonly isProvisional?: true }
-  /**
-   * `expire`: the server may accept writes, and has no lease. `disarm`: it accepts none, so clients may read from it.
+   * `expire`: the server may accept writes and has no lease, so an armed watchdog stays armed. `disarm`: the server
+   * accepts no writes, or may do so without a watchdog.
    */
   | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
 
-/** Null if this host has no server, or leases are disabled. The traffic stops before the promises of the voters end. */
+/** Null if this host has no server. The traffic stops before the promises of the voters end. */
 export function watchdogCommand(state: State): WatchdogCommand | null {
   const server = guardedServer(state);
   if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
-  if (state.guard.state === 'fenced') return { kind: 'disarm', server };
+  if (state.guard.state === 'fenced' || mayDisarm(state)) return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
-  if (awaitsFirstLease(state)) {
-    const untilMs = Math.max(
-      acquireByMs(state),
-      state.groupStateSinceMs + PROVISIONAL_FRACTION * state.config.downAfterMs,
-    );
-    return { kind: 'renew', server, untilMs, isProvisional: true };
-  }
-  const { report } = healthOf(state, server);
-  const needsNoLease =
-    awaitsTakeover(state) || (report !== null && (report.role === 'replica' || awaitsFirstGroupState(state, server)));
-  return { kind: needsNoLease ? 'disarm' : 'expire', server };
-}
-
-/** Without promises, only `downAfterMs` delays a failover. The watchdog gets this fraction of it. */
-const PROVISIONAL_FRACTION = 0.8;
-
-/** Whether this monitor has just founded the group on its own server, which has had no lease yet. */
-function awaitsFirstLease(state: State): boolean {
-  const { groupState, votedFor, promised } = state.record;
-  const isFounder = groupState?.version === 1 && groupState.epoch === promised && votedFor === state.config.self;
-  const isFirst = state.groupStateSinceMs > state.startedAtMs && state.lease.heldUntilMs === Number.NEGATIVE_INFINITY;
-  return isFounder && isFirst && localMaster(state) !== null && isAcquiringLease(state);
+  return { kind: healthOf(state, server).report?.role === 'replica' ? 'disarm' : 'expire', server };
 }
 
 /**
- * The command at shutdown. If failovers are paused, the operator intends the master to continue without its monitor.
- * Only its replica minimum can stop it then, so the watchdog stays armed while that is lowered.
+ * The command for a group that the cluster configuration no longer has. Its master goes on, if the pause that precedes
+ * a removal still keeps the other monitors from replacing it.
  */
 export function finalWatchdogCommand(state: State): WatchdogCommand | null {
-  const order = watchdogCommand(state);
-  const mayContinue = currentPause(state) !== null && state.guard.waivedReplicas === 0;
-  return order?.kind === 'renew' && mayContinue ? { kind: 'disarm', server: order.server } : order;
+  const command = watchdogCommand(state);
+  return command?.kind === 'renew' && currentPause(state) !== null
+    ? { kind: 'disarm', server: command.server }
+    : command;
 }
 
 interface Guarded {
@@ -150,11 +121,12 @@ interface Guarded {
   readonly result: ActionResult;
 }
 
-/** Handles the result of a fence, an unfence or a wake. Ignores remote servers. */
+/** Handles the result of a fence, an unfence or a wake. */
 export function onGuarded(state: State, { action, server, result }: Guarded): void {
   if (server !== guardedServer(state)) return;
   const { isDone } = result;
   if (action === 'fence' && result.isDone) noteLastResort(state, server, result.process ?? null);
+  if (action === 'unfence' && isDone) state.disarm.isArmed = !isWatchdogWaived(state);
   if (action === 'wake' && !isDone) state.guard = withLastResort(state.guard, 'suspended');
   if (action === 'fence' && state.guard.state === 'fencing') {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
@@ -206,7 +178,7 @@ function noteUnfenceResult(state: State, server: ServerId, result: ActionResult)
   const isReady = loadingSinceMs === null && unansweredSinceMs === null && report?.hasBacklog !== true;
   tenure.unfenceFailures =
     !result.isDone && result.isForbidden !== true && isReady ? extended(tenure.unfenceFailures, now) : null;
-  const isLasting = isRepeated(tenure.unfenceFailures, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
+  const isLasting = isRepeated(tenure.unfenceFailures, now - Math.max(config.downAfterMs, config.lease.lengthMs));
   if (result.isDone) state.lastingUnfenceFailure = null;
   else if (isLasting) state.lastingUnfenceFailure = { reason: result.reason, atMs: now };
 }
@@ -243,10 +215,15 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
-  if (isDataInDoubt(state, server) || wouldForgetGroup(state)) return;
+  if (isDataInDoubt(state, server)) return;
   become(state, 'unfencing');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
-  emit(state, { kind: 'unfence', server, ...takeToken(state) });
+  emit(state, { ...unfenceOf(state, server), ...takeToken(state) });
+}
+
+function unfenceOf(state: State, server: ServerId): Extract<ServerAction, { kind: 'unfence' }> {
+  const isDisarmed = isWatchdogWaived(state);
+  return { kind: 'unfence', server, ...(isDisarmed && { isDisarmed }) };
 }
 
 /**
@@ -272,7 +249,7 @@ function maybeAdjust(state: State, server: ServerId): void {
   if (isMore && unmanagedReplicasOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < min)
     return;
   state.guard = { ...guard, minReplicas: min, waivedReplicas: waivedReplicas(state), sinceMs: now };
-  emit(state, { kind: 'unfence', server });
+  emit(state, unfenceOf(state, server));
 }
 
 /** Whether the local master was told the replica count that it should require now. */
@@ -347,44 +324,26 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
-  if (awaitsTakeover(state)) return true;
+  if (state.record.groupState === null) return isAcquiringLease(state) || isLeftAsFound(state, server);
   const health = healthOf(state, server);
   // A server that has been hung since this monitor started may wake up as an unfenced master, even after being
   // replaced.
   const isSuspect = localMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
-  if (isAcquiringLease(state) && (localMaster(state) === server || state.record.groupState === null)) return true;
-  return awaitsFirstGroupState(state, server);
-}
-
-/** Whether the group has no group state yet, and no other server can have replaced this one. */
-function awaitsFirstGroupState(state: State, server: ServerId): boolean {
-  if (state.record.groupState !== null || isFounded(state)) return false;
-  return healthOf(state, server).report?.isNeverUnfenced === true || mayBeSoleMaster(state, server);
-}
-
-/** Whether the previous supervisor is still in charge. It could promote a fenced server, but not unfence it. */
-function awaitsTakeover(state: State): boolean {
-  return state.config.isTakingOver === true && state.record.groupState === null && !isFounded(state);
-}
-
-/** Whether peers have a group state. This monitor has then lost its own, and its server may have been replaced. */
-export function isFounded({ peers }: State): boolean {
-  return [...peers.values()].some(({ heartbeat }) => heartbeat !== null && heartbeat.version !== null);
+  return isAcquiringLease(state) && localMaster(state) === server && !health.isDown;
 }
 
 /**
- * Whether the server may be the only master of a group that predates its monitors. It must not be stopped while they
- * are being installed, or during a slow command. As long as most servers respond and no other is a master, none can
- * have been promoted. A partitioned host has no such proof, since its monitor may have lost the group state with its
- * disk.
+ * Whether a monitor without a group state leaves its server as it is. If the monitor has lost its state, the watchdog
+ * is still armed. A supervisor that is still in charge could promote a fenced server, but not unfence it.
  */
-function mayBeSoleMaster(state: State, server: ServerId): boolean {
-  const servers = serversOf(state);
-  const others = servers.filter((each) => each !== server).map((each) => healthOf(state, each));
-  const up = others.filter(({ isDown, answeredAtMs }) => !isDown && answeredAtMs !== null);
-  return 2 * (up.length + 1) > servers.length && up.every(({ report }) => report?.role !== 'master');
+function isLeftAsFound(state: State, server: ServerId): boolean {
+  if (state.config.isTakingOver === true || healthOf(state, server).report?.isNeverUnfenced === true) return true;
+  return serversOf(state).every((each) => {
+    const { isDown, report } = healthOf(state, each);
+    return each === server || isDown || report?.role !== 'master';
+  });
 }
 
 /** Whether the server's process has exited: its port refuses connections. */

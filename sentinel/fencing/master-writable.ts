@@ -1,6 +1,5 @@
 // Determines whether the master accepts writes.
 
-import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
@@ -11,10 +10,12 @@ import type { State } from '../state/state.js';
 /** Whether clients can write to the recorded master, as far as this monitor knows. */
 export function isMasterWritable(state: State): boolean {
   const { groupState } = state.record;
-  if (groupState === null || state.config.lease === null) return true;
+  if (groupState === null) return true;
   const localMonitor = localMonitorOf(state, groupState.master);
-  if (localMonitor === null || !isPresent(state, localMonitor))
-    return reportsMaster(state, groupState.master, { isFenced: false });
+  if (localMonitor === null || !isPresent(state, localMonitor)) {
+    const { report } = healthOf(state, groupState.master);
+    return report?.role === 'master' && report.isFenced !== true;
+  }
   return isUnfencedBy(state, localMonitor, groupState) && hasReplicas(state, groupState);
 }
 
@@ -28,21 +29,6 @@ export function isLocalMonitorUnfencing(state: State): boolean {
     isPresent(state, localMonitor) &&
     !isUnfencedBy(state, localMonitor, groupState)
   );
-}
-
-/** Whether the master refuses writes and has no local monitor that could unfence it under a lease. */
-export function isLeftFenced(state: State): boolean {
-  const { groupState } = state.record;
-  return (
-    groupState !== null &&
-    reportsMaster(state, groupState.master, { isFenced: true }) &&
-    isLocalMonitorGone(state, groupState.master)
-  );
-}
-
-function reportsMaster(state: State, server: ServerId, { isFenced }: { isFenced: boolean }): boolean {
-  const { report } = healthOf(state, server);
-  return report?.role === 'master' && (report.isFenced === true) === isFenced;
 }
 
 /** Maximum delay before a new master is announced, even if it does not accept writes yet. */

@@ -6,7 +6,7 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
-import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
+import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse, localMaster } from '../lease/lease.js';
 import type { Position } from '../model/report.js';
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
@@ -104,7 +104,7 @@ const BEFORE_PROMOTION: ReadonlySet<string> = new Set([
 function maybeClaim(state: State): void {
   const { virtualAddress: address } = state;
   const untilMs = leaseEndMs(state);
-  const stepMs = (leaseInUse(state)?.lengthMs ?? 0) / 8;
+  const stepMs = leaseInUse(state).lengthMs / 8;
   if (address.state === 'releasing') return;
   const isBegun = address.state === 'claiming' || address.state === 'held';
   if (isBegun && untilMs < address.untilMs + stepMs) return;
@@ -132,7 +132,8 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
 function isLeftAlone(state: State): boolean {
   const { virtualAddress, guard } = state;
   if (virtualAddress.untilMs !== Number.NEGATIVE_INFINITY || guard.state === 'fenced') return false;
-  return isAcquiringLease(state) || (guard.state === 'unfencing' && holdsLease(state));
+  const mayBeMaster = state.record.groupState === null || localMaster(state) !== null;
+  return (isAcquiringLease(state) && mayBeMaster) || (guard.state === 'unfencing' && holdsLease(state));
 }
 
 function noteProblem(state: State, reason: string): void {

@@ -1,7 +1,7 @@
 // Diagnoses why clients cannot write to a responsive master.
 
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { heldMs, holdsLease } from '../lease/lease.js';
+import { heldMs, holdsLease, localMaster } from '../lease/lease.js';
 import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import type { View } from '../model/message.js';
@@ -11,6 +11,7 @@ import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
 import { unfenceFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
+import { awaitsDisarm } from './disarm.js';
 import { awaitsToken } from './guard.js';
 
 export type WriteStop =
@@ -18,8 +19,6 @@ export type WriteStop =
   | { readonly cause: 'no-lease' }
   /** Its local monitor holds the lease, and the unfence has not finished or still lacks its fencing token. */
   | { readonly cause: 'unfencing' }
-  /** The master is fenced although leases are disabled. */
-  | { readonly cause: 'fenced' }
   /** It cannot be unfenced before it has loaded or replayed its data. */
   | { readonly cause: 'loading' }
   /** The monitor's user does not have permission to unfence it. */
@@ -39,8 +38,6 @@ export function writeStop(state: State): WriteStop | null {
   if (view?.role !== 'master' || isLost(state, views)) return null;
   if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, groupState.master) };
   if (view.refusal !== null) return { cause: view.refusal };
-  const isClosed = views.some(({ view: { evidence } }) => evidence === 'fenced' || evidence === 'unfence-failed');
-  if (state.config.lease === null) return isClosed ? { cause: 'fenced' } : null;
   const stop = closure(state, localMonitor);
   return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
 }
@@ -68,9 +65,11 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   return { cause: (isOwn ? isUnfencing(state) : beat?.isUnfencing === true) ? 'unfencing' : 'no-lease' };
 }
 
-/** Whether the local master has its lease, and waits only for a fencing token or for the engine's unfence. */
+/** Whether the local master has its lease, and waits only for a new group state or for the engine's unfence. */
 export function isUnfencing(state: State): boolean {
-  return (state.guard.state === 'unfencing' || awaitsToken(state)) && holdsLease(state);
+  const master = localMaster(state);
+  if (master === null || !holdsLease(state)) return false;
+  return state.guard.state === 'unfencing' || awaitsToken(state) || awaitsDisarm(state, master);
 }
 
 /** The permission error that prevents unfencing the local server, or null. */

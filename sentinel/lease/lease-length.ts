@@ -1,6 +1,6 @@
 // Adapts the lease length to current latency, and persists the longest length that may still bind a voter.
 
-import type { CoreConfig, LeaseLength } from '../model/config.js';
+import { promiseMs, type CoreConfig, type LeaseLength } from '../model/config.js';
 import { majorityTripMs, maxLateMs } from '../members/pace.js';
 import { hasManyGroups } from '../state/liveness-state.js';
 import { save, type State } from '../state/state.js';
@@ -13,11 +13,11 @@ const MAX_TIMES = 10;
 const ALWAYS_MS = 60_000;
 
 /** The configured length, extended if network or scheduling delays would make renewals late. */
-export function requestedLengthMs(state: State, { lengthMs }: LeaseLength): number {
+export function requestedLengthMs(state: State, { lengthMs, stopMs = 0 }: LeaseLength): number {
   const neededMs = 0.75 * lengthMs + 2.5 * majorityTripMs(state) + stallMs(state, lengthMs) + restartMs(state);
   let askedMs = lengthMs;
   while (askedMs < neededMs) askedMs *= STEP;
-  return Math.min(Math.max(Math.ceil(askedMs), keptLengthMs(state)), maxLengthMs(state.config));
+  return Math.min(Math.max(Math.ceil(askedMs), keptLengthMs(state)), maxLengthMs(state.config) - stopMs);
 }
 
 /** A monitor of many groups is starved if its ticks are usually late by this fraction of the lease. */
@@ -72,8 +72,8 @@ function restartMs({ lease, liveness }: State): number {
  * Caps promises, so that one misconfigured monitor cannot block failover for long. The cap is generous enough for a
  * local monitor that was reconfigured before its voters.
  */
-export function maxLengthMs({ lease }: Pick<CoreConfig, 'lease'>): number {
-  return Math.max(MAX_TIMES * (lease?.lengthMs ?? 0), ALWAYS_MS);
+export function maxLengthMs(config: Pick<CoreConfig, 'lease'>): number {
+  return Math.max(MAX_TIMES * promiseMs(config), ALWAYS_MS);
 }
 
 /**
@@ -90,7 +90,7 @@ export function noteLength(state: State, lengthMs: number): void {
   const isBusy = state.muted !== null || state.pace.writing !== null;
   if (isBusy || now - lease.recent.sinceMs <= longestLeaseMs) return;
   lease.recent = { sinceMs: now, maxMs: lengthMs };
-  const neededMs = Math.max(maxMs, config.lease?.lengthMs ?? 0);
+  const neededMs = Math.max(maxMs, promiseMs(config));
   if (2 * neededMs > longestLeaseMs) return;
   save(state, { longestLeaseMs: neededMs });
   // The shorter length may reach the disk at any time now, so a longer lease must wait until its length is persisted

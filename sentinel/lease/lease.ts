@@ -10,24 +10,23 @@ import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, v
 import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { standingOf, withdraw } from '../members/liveness.js';
-import { linkTo, spacingMs } from '../state/liveness-state.js';
+import { linkTo } from '../state/liveness-state.js';
 import { maxLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { healthOf, viewOf } from '../state/server-health.js';
+import { healthOf } from '../state/server-health.js';
 import { emitEvent, send, sendAll, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
-import { isLockedOut, unfenceableUntilMs } from './unfenceable.js';
 
 /** The master, if it is local and this monitor may hold a lease for it. */
 export function localMaster(state: State): ServerId | null {
   const { groupState } = state.record;
-  if (state.config.lease === null || groupState === null || groupState.phase === 'promoting') return null;
+  if (groupState === null || groupState.phase === 'promoting') return null;
   return localMonitorOf(state, groupState.master) === state.config.self ? groupState.master : null;
 }
 
-/** The lease setting from which this monitor's periods are derived; null if leases are disabled. */
-export function leaseInUse({ config, lease }: State): LeaseLength | null {
+/** The lease setting from which this monitor's periods are derived. */
+export function leaseInUse({ config, lease }: State): LeaseLength {
   return lease.shorter ?? config.lease;
 }
 
@@ -42,27 +41,16 @@ export function leaseEndMs(state: State): number {
 }
 
 /**
- * Whether this monitor is in the grace period after its start or the first group state, during which a writable server
- * is not fenced.
+ * Whether this monitor has just started, or has just received its first group state, and may not have had time to get a
+ * lease. A writable master needs no fence in that time: its watchdog is still armed, or the group state says that it is
+ * not.
  */
 export function isAcquiringLease(state: State): boolean {
   return state.now < acquireByMs(state);
 }
 
-/** The end of that grace period. A monitor of many groups needs longer to ask for all of their leases. */
-export function acquireByMs({ periods, groupStateSinceMs, liveness, config, record }: State): number {
-  // Before the first group state there is no lease, and the probes that would spare the server may be waiting.
-  const waitMs = record.groupState === null ? 2 * liveness.load.backlogMs : 0;
-  const manyMs = Math.min(config.lease?.lengthMs ?? 0, spacingMs(liveness));
-  return groupStateSinceMs + Math.max(periods.acquireLeaseMs, manyMs) + waitMs;
-}
-
-/**
- * Whether this monitor has no group state on disk. After a crash it would take its server for the master of a new group,
- * and disarm the watchdog. It therefore must not unfence the server yet.
- */
-export function wouldForgetGroup(state: State): boolean {
-  return state.durable.groupState === null;
+export function acquireByMs(state: State): number {
+  return state.groupStateSinceMs + leaseInUse(state).lengthMs;
 }
 
 /**
@@ -73,12 +61,15 @@ export function mayRequest(state: State): boolean {
   const master = localMaster(state);
   const { groupState } = state.record;
   if (master === null || groupState === null) return false;
-  if (!canPromise(state, state.config.self) || isLockedOut(viewOf(state, healthOf(state, master)))) return false;
+  if (!canPromise(state, state.config.self) || isLockedOut(healthOf(state, master))) return false;
   if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return false;
-  if (state.muted === null) return true;
-  // Without its disk the local monitor cannot store its first group state, or one for a token. Another server must take
-  // over.
-  return !wouldForgetGroup(state) && !(healthOf(state, master).isDown && lacksToken(state, master));
+  // Without its disk the local monitor cannot store a group state for a token, so another server must take over.
+  return state.muted === null || !(healthOf(state, master).isDown && lacksToken(state, master));
+}
+
+/** Whether this monitor has never been able to log in to the server or query it, and so cannot fence it. */
+function isLockedOut({ fault, report, isDown, unansweredSinceMs }: ServerHealth): boolean {
+  return fault !== null && report === null && !(isDown && unansweredSinceMs !== null);
 }
 
 /** The lease request for heartbeat `seq`. Call it only if `mayRequest`. */
@@ -86,10 +77,11 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   const { groupState } = state.record;
   // Voters may not be ready to grant a longer lease, so the requests alternate until they are.
   const length = (seq % 2 === 0 ? state.lease.shorter : null) ?? state.config.lease;
-  if (groupState === null || length === null) return null;
+  if (groupState === null) return null;
   const lengthMs = requestedLengthMs(state, length);
   const { lease } = state;
-  noteLength(state, lengthMs);
+  const promiseMs = lengthMs + (length.stopMs ?? 0);
+  noteLength(state, promiseMs);
   lease.request = { groupState, lengthMs };
   lease.asked.set(seq, { atMs: state.now, lengthMs });
   for (const [older, asked] of lease.asked) {
@@ -99,7 +91,7 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   promise(state, { localMonitor: state.config.self, lengthMs, groupState, isRenewed: true });
   countLease(state);
   const grantedBy = [...lease.grants].flatMap(([voter, grant]) => (grant.lengthMs === lengthMs ? voter : []));
-  return grantedBy.length === 0 ? { lengthMs } : { lengthMs, grantedBy };
+  return grantedBy.length === 0 ? { lengthMs: promiseMs } : { lengthMs: promiseMs, grantedBy };
 }
 
 /** Lets the lease run out. The next heartbeat tells the voters to stop renewing it. */
@@ -175,7 +167,7 @@ function canPromise(state: State, localMonitor: MonitorId): boolean {
  */
 function mayOweSuccessor(state: State): boolean {
   const { groupState } = state.record;
-  if (groupState?.phase !== 'switchover' || groupState.target === null || state.now >= forgottenUntilMs(state))
+  if (groupState?.phase !== 'switchover' || groupState.target === null || state.now >= abstainsUntilMs(state))
     return false;
   const localMonitor = localMonitorOf(state, groupState.target);
   if (localMonitor === null || localMonitor === state.config.self) return false;
@@ -279,7 +271,7 @@ export function mayBeRenewed(state: State): boolean {
  * Safety margin for clocks that run at different rates: the configured one, or a tenth of the lease if that is more.
  */
 function marginMs(state: State, lengthMs: number): number {
-  return isRuleOn(state.config, 'margin') ? Math.max(leaseInUse(state)?.marginMs ?? 0, lengthMs / 10) : 0;
+  return isRuleOn(state.config, 'margin') ? Math.max(leaseInUse(state).marginMs, lengthMs / 10) : 0;
 }
 
 /** Frees the voters immediately, because the local server can no longer serve. */
@@ -329,10 +321,8 @@ export function leaseForbids(state: State, candidate: MonitorId): VoteRefusal | 
   if (isBound && isRuleOn(state.config, 'lease-promise')) {
     return { kind: 'leasePromised', localMonitor: given.localMonitor, leftMs: Math.ceil(given.untilMs - state.now) };
   }
-  const waitMs = forgottenUntilMs(state) - state.now;
-  if (waitMs > 0) return { kind: 'leaseForgotten', leftMs: Math.ceil(waitMs) };
-  const unfenceableMs = unfenceableUntilMs(state) - state.now;
-  return unfenceableMs > 0 ? { kind: 'masterUnfenceable', leftMs: Math.ceil(unfenceableMs) } : null;
+  const waitMs = abstainsUntilMs(state) - state.now;
+  return waitMs > 0 ? { kind: 'leaseForgotten', leftMs: Math.ceil(waitMs) } : null;
 }
 
 /** This voter's active promise and its remaining time, or null. */
@@ -355,9 +345,9 @@ export function freeAtMs(state: State): number {
   return Math.max(promisedMs, abstainsUntilMs(state));
 }
 
-/** Until when this voter votes for nobody, not even for the master's local monitor. */
-export function abstainsUntilMs(state: State): number {
-  return Math.max(forgottenUntilMs(state), unfenceableUntilMs(state));
+/** Until when a restarted voter votes for nobody, because it may be bound by a promise that it has forgotten. */
+export function abstainsUntilMs({ config, lease }: State): number {
+  return isRuleOn(config, 'wait-after-restart') ? lease.owedUntilMs : 0;
 }
 
 /** For how much longer the voter abstains, as far as this monitor knows; not positive if it votes. */
@@ -365,11 +355,6 @@ export function abstainsMsOf(state: State, voter: MonitorId): number {
   if (voter === state.config.self) return abstainsUntilMs(state) - state.now;
   const peer = state.peers.get(voter);
   return (peer?.heartbeatAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now;
-}
-
-/** Until when a restarted voter may be bound by a promise that it has forgotten. */
-function forgottenUntilMs({ config, lease }: State): number {
-  return isRuleOn(config, 'wait-after-restart') ? lease.owedUntilMs : 0;
 }
 
 /**
@@ -388,7 +373,7 @@ function countLease(state: State): void {
 function neededUntilMs(state: State, voters: readonly MonitorId[]): number {
   const { lease, config, record } = state;
   const now = Math.max(state.now, state.liveness.sentAtMs);
-  const lengthMs = config.lease?.lengthMs ?? 0;
+  const { lengthMs } = config.lease;
   const hasVoted = record.promised > (record.groupState?.epoch ?? 0);
   const ownMs = hasVoted ? Number.NEGATIVE_INFINITY : now + lengthMs - marginMs(state, lengthMs);
   const untilMs = (voter: MonitorId): number =>

@@ -65,8 +65,8 @@ function configuredQuorum(state: State): number | null {
 }
 
 /**
- * How many healthy replicas the master requires. With the default, even an unfenceable master accepts writes only on
- * the side of a partition that has most servers. A two-server group requires none, or it could not survive a failure.
+ * How many healthy replicas the master requires. With the default, it accepts writes only while most servers have
+ * them or are about to. A two-server group requires none, or it could not survive a failure.
  */
 export function minReplicas(state: State): number {
   const servers = serversOf(state).length;
@@ -120,19 +120,20 @@ export function isLocalServer(state: State, server: ServerId): boolean {
   return localMonitorOf(state, server) === state.config.self;
 }
 
-/**
- * Whether a monitor can act on the server now. If only the server's local monitor can, the local monitor must be
- * present.
- */
+/** Whether a monitor can hold the writes of the server now, or make it follow another. */
 export function canActOn(state: State, server: ServerId): boolean {
-  if (state.config.actsFrom !== 'own-host') return true;
+  return state.config.actsFrom !== 'own-host' || isAttended(state, server);
+}
+
+/** Whether the server's local monitor is present. */
+export function isAttended(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
   return localMonitor !== null && isPresent(state, localMonitor);
 }
 
 /** Whether a monitor can promote the server now. A fixed master's successor also needs a monitor that can vote. */
 export function canPromote(state: State, server: ServerId): boolean {
-  if (soleVoterOf(state) === undefined) return canActOn(state, server);
+  if (soleVoterOf(state) === undefined) return isAttended(state, server);
   return usableVoters(state).some((voter) => voter === localMonitorOf(state, server));
 }
 
@@ -170,6 +171,13 @@ export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
     const echo = peer?.heartbeat?.echoes.find((each) => each.monitor === monitor);
     return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
   });
+}
+
+/** When the monitor's next heartbeat is or was due, or when its process exited. */
+export function missedAtMs(state: State, monitor: MonitorId): number {
+  const { heardAtMs = null, missedAtMs: endedAtMs = null, heartbeat = null } = state.peers.get(monitor) ?? {};
+  if (heardAtMs === null) return endedAtMs ?? state.startedAtMs;
+  return heardAtMs + Math.max(state.periods.heartbeatMs, Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));
 }
 
 /** Whether the monitor is this one, or is heard now. */
@@ -210,7 +218,7 @@ export function isAwaitingVoters(state: State): boolean {
   const { config, now, startedAtMs, peers } = state;
   // For a fixed master that was replaced while its host was off, this wait is the only protection.
   const maxMs = soleVoterOf(state) === undefined ? AWAIT_VOTERS_MS : Number.POSITIVE_INFINITY;
-  if (config.lease === null || now - startedAtMs >= Math.min(maxMs, 1.5 * config.downAfterMs)) return false;
+  if (now - startedAtMs >= Math.min(maxMs, 1.5 * config.downAfterMs)) return false;
   return votersOf(state).some((voter) => {
     const beat = peers.get(voter)?.heartbeat ?? null;
     return voter !== config.self && (beat === null || compareGroupStates(beat.version, state.record.groupState) > 0);

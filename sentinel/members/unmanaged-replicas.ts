@@ -12,7 +12,7 @@ import { minReplicas, ownRemoval, serversOf } from './members.js';
  */
 export function unmanagedReplicasOf(state: State): readonly ServerId[] {
   const master = state.record.groupState?.master;
-  if (master === undefined || state.config.lease === null) return [];
+  if (master === undefined) return [];
   const servers = serversOf(state);
   const { countedReplicas = [], replicas = [] } = healthOf(state, master).report ?? {};
   const unknown = countedReplicas.filter((replica) => !servers.includes(replica));
@@ -32,6 +32,6 @@ export function requiredReplicas(state: State): number {
 
 /** Whether this host was removed, but its server still replicates from a member. */
 export function followsFormerGroup(state: State, server: ServerId, { upstream }: ServerReport): boolean {
-  if (upstream === null || state.config.lease === null || ownRemoval(state)?.server !== server) return false;
+  if (upstream === null || ownRemoval(state)?.server !== server) return false;
   return serversOf(state).includes(upstream.master);
 }

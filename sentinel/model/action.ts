@@ -6,15 +6,14 @@ import type { Position } from './report.js';
 
 export type ServerAction =
   /**
-   * Make the server a master, and confirm that it is one; idempotent. With `unfences` (where there are no leases) it
-   * accepts writes immediately, otherwise only after `unfence`. `isReturn`: the server is already the recorded master,
-   * and its fence is left unchanged. `witnesses`: it must first obtain all writes of this many detached servers.
+   * Make the local server a fenced master, and confirm that it is one; idempotent. `isReturn`: the server is already
+   * the recorded master, and its fence is left unchanged.
+   * `witnesses`: it must first obtain all writes of this many detached servers.
    * `source`: a server that is ahead. It first fetches that server's writes, and is promoted even if that fails.
    */
   | {
       readonly kind: 'promote';
       readonly server: ServerId;
-      readonly unfences: boolean;
       readonly isReturn: boolean;
       readonly witnesses?: number | undefined;
       readonly source?: ServerId | undefined;
@@ -34,11 +33,11 @@ export type ServerAction =
   /** Let the local server run again, after a fence has suspended it. */
   | { readonly kind: 'wake'; readonly server: ServerId }
   /**
-   * Let a server accept writes, subject to the operator's limits and the current `minReplicas`. Applies to the local
-   * server, or to a master without a local monitor. Repeated on the local server when `minReplicas` changes. `token` is
-   * the fencing token, if enabled; a server that is already unfenced retains its token.
+   * Let the local server accept writes, subject to the operator's limits and the current `minReplicas`. It must fail
+   * unless the watchdog is armed, or `isDisarmed` is set. Repeated when `minReplicas` changes. `token` is the fencing
+   * token, if enabled; a server that is already unfenced retains its token.
    */
-  | { readonly kind: 'unfence'; readonly server: ServerId; readonly token?: number }
+  | { readonly kind: 'unfence'; readonly server: ServerId; readonly token?: number; readonly isDisarmed?: true }
   /**
    * Make the server a replica of `master`, disconnecting clients unless `keepsClients`. Idempotent. `mayDiscard`: its
    * diverged writes have been saved, or discarded by an operator.

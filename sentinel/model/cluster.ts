@@ -25,7 +25,8 @@ export function clusterConfig(
     maxLagBytes: 0,
     switchoverTimeoutMs: 0,
     actionTimeoutMs: 0,
-    lease: null,
+    // No monitor is local to the placeholder, so no voter ever promises anything.
+    lease: { lengthMs: 0, marginMs: 0 },
     hasVirtualAddress: false,
     minHealthyReplicas: 0,
     parallelSyncs: 1,

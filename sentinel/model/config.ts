@@ -27,10 +27,14 @@ export interface CoreConfig {
   readonly switchoverTimeoutMs: number;
   /** How long one action (promote, follow) may take before it counts as failed. */
   readonly actionTimeoutMs: number;
-  /** Whether any monitor can promote or reconfigure a server, or only its local monitor. Default: `anywhere`. */
+  /**
+   * Whether any monitor can hold the writes of a server and make it follow another, or only its local monitor. Only
+   * the local monitor ever promotes or unfences it. Default: `anywhere`.
+   */
   readonly actsFrom?: 'anywhere' | 'own-host';
-  /** Leases and fences; null if they are off and any majority may replace the master immediately. */
-  readonly lease: LeaseLength | null;
+  readonly lease: LeaseLength;
+  /** The operator lets the master accept writes without a watchdog (`fencing/disarm.ts`). */
+  readonly isWatchdogOff?: boolean;
   /** Before a failover promotes, the lost master's local monitor confirms its fence, or its host is powered off. */
   readonly hasPowerFence?: boolean;
   /** The operator forbids killing a server, even if nothing else can stop it. */
@@ -84,8 +88,8 @@ export interface LeaseLength {
   readonly lengthMs: number;
   /** Subtracted by the local monitor to allow for clock drift. */
   readonly marginMs: number;
-  /** How long a master that nobody can fence continues accepting writes when it has lost its replicas. */
-  readonly unfenceableMs: number;
+  /** How long the watchdog may need to stop the server after the lease has ended. Voters promise that much longer. */
+  readonly stopMs?: number;
 }
 
 /** The current time and settings. */
@@ -129,11 +133,6 @@ export interface Periods {
   readonly catchUpProbeMs: number;
   /** How long before the lease expires fencing starts. */
   readonly fenceLeadMs: number;
-  /**
-   * The grace period for acquiring a lease after startup or the first group state. A writable master is not fenced
-   * during it.
-   */
-  readonly acquireLeaseMs: number;
   /** How early a periodic task may run, to share a wake-up with another. */
   readonly slackMs: number;
   /** Maximum interval between the ticks of a group that is awake, for work that has no deadline of its own. */
@@ -144,7 +143,7 @@ export interface Periods {
 
 export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
-  const lengthMs = config.lease?.lengthMs ?? config.downAfterMs;
+  const lengthMs = config.isCluster === true ? config.downAfterMs : config.lease.lengthMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
   const localProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
@@ -168,11 +167,15 @@ export function periodsOf(config: CoreConfig): Periods {
     tiltTriggerMs,
     catchUpProbeMs: 4,
     fenceLeadMs: lengthMs / 5,
-    acquireLeaseMs: Math.min(lengthMs, Math.max(500, lengthMs / 10)),
     slackMs: 25,
     tickMs,
     highWaterMarkMs: 1000,
   };
+}
+
+/** How long a voter promises a lease of the configured length. */
+export function promiseMs({ lease }: Pick<CoreConfig, 'lease'>): number {
+  return lease.lengthMs + (lease.stopMs ?? 0);
 }
 
 export function isNeverPromoted({ neverPromoted }: CoreConfig, server: ServerId): boolean {
@@ -185,7 +188,7 @@ function clamp(value: number, low: number, high: number): number {
 
 type Members = Pick<CoreConfig, 'self' | 'servers' | 'voters'>;
 
-/** The settings of one monitor of a small group without leases, with short times: for simulations and examples. */
+/** The settings of one monitor of a small group, with short times: for simulations and examples. */
 export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
   return {
     group: 'telemetry',
@@ -195,7 +198,7 @@ export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
     maxLagBytes: 1000,
     switchoverTimeoutMs: 500,
     actionTimeoutMs: 300,
-    lease: null,
+    lease: { lengthMs: 1000, marginMs: 100 },
     hasVirtualAddress: false,
     minHealthyReplicas: 0,
     parallelSyncs: 3,

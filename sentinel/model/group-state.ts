@@ -67,6 +67,11 @@ export interface Amendment {
   readonly checkpoint?: string | undefined;
   /** The local monitor of a fixed master. Of the two `voters`, only its votes and promises count. */
   readonly soleVoter?: MonitorId | undefined;
+  /**
+   * The master may accept writes without an armed watchdog, so the end of its lease does not show that it has stopped.
+   * It lasts until its local monitor has armed the watchdog, or another server is the master.
+   */
+  readonly isDisarmed?: true | undefined;
 }
 
 /** A replacement of the group's data that an operator has begun. No server is promoted or repointed automatically. */

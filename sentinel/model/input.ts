@@ -70,6 +70,8 @@ export type Input =
   | { readonly kind: 'drained'; readonly isDrained: boolean }
   /** This monitor is about to be restarted. Repeat it until `isReadyForRestart`. */
   | { readonly kind: 'restarting' }
+  /** This monitor is about to stop. Wait for `isReadyToStop`. */
+  | { readonly kind: 'stopping' }
   /** New settings. `hasNewAddresses`: the previous virtual addresses were released, and the group now has others or none. */
   | {
       readonly kind: 'reconfigured';

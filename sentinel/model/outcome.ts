@@ -134,8 +134,6 @@ export type VoteRefusal =
   | { readonly kind: 'leasePromised'; readonly localMonitor: MonitorId; readonly leftMs: number }
   /** It was restarted, and may have promised a lease before. */
   | { readonly kind: 'leaseForgotten'; readonly leftMs: number }
-  /** The lost master had no local monitor that could fence it. */
-  | { readonly kind: 'masterUnfenceable'; readonly leftMs: number }
   /** The candidate wants a failover, and the voter does not consider the master down. */
   | { readonly kind: 'masterUp'; readonly master: ServerId }
   /** The candidate wants an automatic failover during a pause. */
@@ -161,6 +159,7 @@ export type MasterChangeRefused =
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
+  | MasterNotStopped
   | { readonly kind: 'serverSilent'; readonly server: ServerId }
   | { readonly kind: 'serverUnfit'; readonly server: ServerId; readonly unfit: Unfit }
   /** The master accepts writes, and these servers would not. */
@@ -259,6 +258,14 @@ export interface PowerFenceFailed {
   readonly server: ServerId;
   readonly target: ServerId;
   readonly abortCause: AbortCause;
+}
+
+/** The lost master had no armed watchdog, and its local monitor has not confirmed a fence. */
+export interface MasterNotStopped {
+  readonly kind: 'masterNotStopped';
+  readonly master: ServerId;
+  /** The best server for a forced promotion; null if no server responds. */
+  readonly forceCandidate: ServerId | null;
 }
 
 /** A switchover was rolled back: the old master serves as before. */

@@ -32,14 +32,7 @@ export type WriteRefusal =
   | 'misconfigured';
 
 /** Why clients cannot write to a master that responds: its own refusal, or a fence (`fencing/write-stop.ts`). */
-export type WriteStopCause =
-  | WriteRefusal
-  | 'no-lease'
-  | 'unfencing'
-  | 'loading'
-  | 'fenced'
-  | 'no-permission'
-  | 'unfence-failed';
+export type WriteStopCause = WriteRefusal | 'no-lease' | 'unfencing' | 'loading' | 'no-permission' | 'unfence-failed';
 
 /** How many replicas are connected to a master, and how many it requires to accept writes. */
 export interface Shortage {
@@ -124,7 +117,7 @@ export interface ServerReport {
   readonly replicas: readonly ServerId[];
   /** Those of them that count for its write limits. Absent: none, or the engine counts only members. */
   readonly countedReplicas?: readonly ServerId[];
-  /** The server knows that no monitor has ever unfenced it. So no other server can have replaced it. */
+  /** The server knows that no monitor has ever unfenced it. */
   readonly isNeverUnfenced?: true;
   /** A master whose current lineage began when somebody restored a backup on it. */
   readonly isRestored?: true;

@@ -13,10 +13,13 @@ export type Rule =
   /** Acknowledgements carry the count of withdrawals, so that a lost one is noticed. */
   | 'counted-withdrawals'
   | 'fence-before-lease-ends'
-  | 'fence-before-promote'
   /** The kernel stops the traffic of a master when its lease has expired. */
   | 'watchdog'
   | 'power-fence'
+  /** A master without an armed watchdog is replaced only when it is known to have stopped. */
+  | 'disarmed-master-stays'
+  /** The watchdog is disarmed under a writable master only when a majority has stored that. */
+  | 'record-before-disarm'
   /** The virtual addresses leave a host before its master can be replaced. */
   | 'release-address'
   | 'group-state-on-majority'

@@ -1,4 +1,4 @@
-// Saves a server's diverged writes before it is made to follow the master. That requires leases and a local monitor.
+// Saves a server's diverged writes before it is made to follow the master. That requires a local monitor.
 
 import { forkOf } from '../model/position.js';
 import { hasOwnWrites, withholdsFullSyncs } from '../detection/full-sync.js';

@@ -50,13 +50,7 @@ function forgetUnsentCorrection({ corrections }: State, server: ServerId): void 
 }
 
 /** States in which no change is in progress, or the group state already shows its result. */
-const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>([
-  'idle',
-  'leading',
-  'committing',
-  'activating',
-  'unfencing',
-]);
+const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'committing', 'activating']);
 
 /** A membership change leaves the master as it is, and may take long. */
 function isAtRest({ leadership }: State): boolean {

@@ -8,7 +8,6 @@ import {
   serversOf,
   votersOf,
   hasQuorum,
-  isPresent,
   localMonitorOf,
   minReplicas,
   voterCounts,
@@ -17,6 +16,7 @@ import {
 import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
+import { isUnstoppable } from '../fencing/disarm.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
 import { requestedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
@@ -106,13 +106,12 @@ function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
   if (after === null || successor === undefined) return null;
   const { config, periods, now } = after;
   const noticeMs = periods.probeMs + config.downAfterMs + usualMs(state, master) + majorityTripMs(after);
-  const boundMs = config.lease === null ? 0 : Math.max(requestedLengthMs(after, config.lease), freeAtMs(after) - now);
-  const openMs = config.lease === null ? 0 : ANNOUNCE_TIMEOUT_MS;
+  const boundMs = Math.max(requestedLengthMs(after, config.lease) + (config.lease.stopMs ?? 0), freeAtMs(after) - now);
   return {
     noticeMs: Math.round(noticeMs + (config.confirmDelayMs ?? 0) + positionWaitMs(after)),
     fenceMs: Math.round(boundMs + positionWaitMs(after)),
     voteMs: Math.round(electionMs(after) + writeMs(after)),
-    promoteMs: Math.round(actionTimeoutMs(after, successor) + writeMs(after) + openMs),
+    promoteMs: Math.round(actionTimeoutMs(after, successor) + writeMs(after) + ANNOUNCE_TIMEOUT_MS),
     addressMs: config.hasVirtualAddress ? config.actionTimeoutMs : null,
   };
 }
@@ -124,9 +123,11 @@ export type HostLoss =
   | { readonly kind: 'noSuccessor'; readonly replicas: readonly ExcludedReplica[] }
   /** The master is lost, and `successor` could replace it, but an operator has paused automatic failovers. */
   | ({ readonly kind: 'paused'; readonly successor: ServerId } & PauseNotice)
+  /** The master is lost, and only an operator can replace it, because its watchdog is disarmed. */
+  | { readonly kind: 'masterNotStopped'; readonly successor: ServerId }
   /** The master is lost, and its successor has to wait. */
   | ({ readonly kind: 'backoff' } & Backoff)
-  /** `master`: it continues without a quorum, because it has no lease; null if clients cannot write any more. */
+  /** `master`: it continues without a quorum, because nothing can fence it; null if clients cannot write any more. */
   | { readonly kind: 'quorumLost'; readonly counts: readonly VoterCount[]; readonly master: ServerId | null };
 
 /** A replica that cannot be promoted. */
@@ -138,22 +139,17 @@ function lossOf(state: State, master: ServerId, host: string): HostLoss {
   const isMasterLost = hostOf(master) === host;
   if (after === null || !hasQuorum(after)) {
     const counts = after === null ? voterCounts(state).map((count) => ({ ...count, usable: 0 })) : voterCounts(after);
-    return { kind: 'quorumLost', counts, master: isMasterLost || isLeased(state, master) ? null : master };
+    return { kind: 'quorumLost', counts, master: isMasterLost || !isUnstoppable(state) ? null : master };
   }
   if (!isMasterLost) return { kind: 'masterStays', master, stop: stopOf(after, master) };
   const [successor] = successors(after);
   if (successor === undefined) return { kind: 'noSuccessor', replicas: excludedReplicas(after, master) };
+  if (isUnstoppable(after)) return { kind: 'masterNotStopped', successor };
   const pause = pauseNotice(after);
   if (pause !== null) return { kind: 'paused', successor, ...pause };
   const backoff = currentBackoff(after);
   if (backoff !== null) return { kind: 'backoff', ...backoff };
   return { kind: 'masterReplaced', master: successor, stop: stopOf(after, successor) };
-}
-
-/** Whether the master is fenced when its lease expires. */
-function isLeased(state: State, master: ServerId): boolean {
-  const localMonitor = localMonitorOf(state, master);
-  return state.config.lease !== null && localMonitor !== null && isPresent(state, localMonitor);
 }
 
 function excludedReplicas(state: State, master: ServerId): readonly ExcludedReplica[] {
@@ -168,8 +164,8 @@ function stopOf(state: State, master: ServerId): WriteStop | null {
   const { report } = healthOf(state, master);
   const refusal = report?.refusal ?? null;
   if (refusal !== null && refusal !== 'few-replicas') return { cause: refusal };
-  // Without leases Quorate sets no such limit, and the engine of application processes has none.
-  if (state.config.lease === null || report?.hasData === null) return null;
+  // The engine of application processes has no such limit.
+  if (report?.hasData === null) return null;
   const followers = linkedReplicas(state, state.record.groupState?.master ?? master);
   const linked = followers.filter((server) => server !== master).length;
   const needed = minReplicas(state);
@@ -220,10 +216,7 @@ function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<Stat
  */
 function asSeenBy(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
   const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
-  const kind =
-    localMonitorOf(state, health.server) === viewer && state.config.actsFrom === 'own-host'
-      ? (view?.fault ?? null)
-      : null;
+  const kind = localMonitorOf(state, health.server) === viewer ? (view?.fault ?? null) : null;
   const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
   return { ...health, fault, answeredAtMs: isReachable(state, health.server) ? state.now : null };
 }

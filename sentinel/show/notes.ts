@@ -3,6 +3,7 @@
 import { isImpossible } from '../consensus/epoch-check.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
+import { isUnstoppable } from '../fencing/disarm.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { activityOf, isAtWork } from '../detection/activity.js';
 import {
@@ -21,6 +22,7 @@ import {
   hasQuorum,
   isMember,
   liveVoters,
+  localMonitorOf,
   mutedReason,
   ownRemoval,
   serversOf,
@@ -36,7 +38,7 @@ import { masterFence } from '../detection/witnesses.js';
 import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
 import { currentRestore } from '../state/restore.js';
 import type { State } from '../state/state.js';
-import { bestForcible } from '../detection/force.js';
+import { bestForcible, masterNotStopped } from '../detection/force.js';
 import {
   hasLostWrites,
   healthierSuccessor,
@@ -52,12 +54,15 @@ import { healthOf } from '../state/server-health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
-import type { ReplicaEligibility, MuteCause } from '../model/outcome.js';
+import type { MasterNotStopped, ReplicaEligibility, MuteCause } from '../model/outcome.js';
 import { awaitedServers } from '../detection/high-water-mark.js';
 import { hasLostData, isMasterStillBest } from '../detection/lost-data.js';
 
 export type Note =
   | VirtualAddressNote
+  | MasterNotStopped
+  /** The master serves, and neither its local monitor nor a watchdog could stop it. */
+  | { readonly kind: 'masterUnstoppable'; readonly master: ServerId; readonly hasLocalMonitor: boolean }
   /** The host of this monitor was removed from the group. */
   | ({ readonly kind: 'removed' } & Removal)
   /** This monitor does not belong to the group yet. */
@@ -196,7 +201,7 @@ export function notesOf(state: State): readonly Note[] {
     ...monitorNotes(state),
     ...disputeNotes(state),
     ...startNotes(state),
-    ...(busyNotes(state) ?? failoverNotes(state)),
+    ...(unstoppableNotes(state) ?? busyNotes(state) ?? failoverNotes(state)),
     ...suspensionNotes(state),
     ...faultNotes(state),
     ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
@@ -332,6 +337,16 @@ function startNotes(state: State): readonly Note[] {
   const silent = servers.filter((server) => !isReachable(state, server));
   if (silent.length > 0) return [{ kind: 'serversAwaited', servers: silent }];
   return masters.length === 1 ? [] : [{ kind: 'noMaster', servers }];
+}
+
+/** Null unless a failover would have to be forced. */
+function unstoppableNotes(state: State): readonly Note[] | null {
+  const { groupState } = state.record;
+  if (groupState === null || forcedTarget(groupState) !== null || !isUnstoppable(state)) return null;
+  const { master, phase, order } = groupState;
+  if (order.length === 1 || !hasQuorum(state)) return null;
+  if (state.isOdown || phase === 'promoting') return [masterNotStopped(state, master)];
+  return [{ kind: 'masterUnstoppable', master, hasLocalMonitor: localMonitorOf(state, master) !== null }];
 }
 
 /** Null unless the master is waited for. The advice for a dead master, to restart it, would then destroy data. */

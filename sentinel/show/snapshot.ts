@@ -69,9 +69,11 @@ export interface GroupSnapshot {
 
 /** The holder of the lease, and the voters' promises. */
 export interface LeaseSnapshot {
-  /** False when leases are disabled, or when the master has no local monitor. */
+  /** False in a watched group, and if the master has no local monitor. */
   readonly isOn: boolean;
   readonly localMonitor: MonitorId | null;
+  /** The master may accept writes without an armed watchdog. */
+  readonly isDisarmed?: true;
   /** The remaining lease time, as last reported; null without a lease. */
   readonly heldMs: number | null;
   /** How much longer this monitor refuses to vote, as after a restart. Absent in a watched group. */
@@ -203,8 +205,9 @@ function leaseSnapshot(state: State): LeaseSnapshot {
   }));
   const all = [own, ...others].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   return {
-    isOn: state.config.lease !== null && localMonitor !== null,
+    isOn: localMonitor !== null,
     localMonitor,
+    ...(groupState?.isDisarmed && { isDisarmed: true }),
     heldMs: all.find(({ monitor }) => monitor === localMonitor)?.held ?? null,
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
     promises: all.flatMap(({ monitor, promise }) => (promise === null ? [] : [{ monitor, ...promise }])),

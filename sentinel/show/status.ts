@@ -1,7 +1,15 @@
 // Derives each server's status from all monitors' views.
 
 import { isRestoredByHand } from '../detection/restored.js';
-import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
+import {
+  hasQuorum,
+  isAttended,
+  localMonitorOf,
+  needed,
+  serversOf,
+  usableVoters,
+  votersOf,
+} from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
@@ -11,6 +19,7 @@ import { hasLostData } from '../detection/lost-data.js';
 import { isAnswering } from '../detection/successor.js';
 import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
+import { isDisarmed } from '../fencing/disarm.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
@@ -51,7 +60,7 @@ export type PlainStatus =
   | 'restoredByHand'
   | 'beingPromoted'
   | 'notMaster'
-  /** The master's local monitor is absent. */
+  /** The master's local monitor is absent, or has yet to arm the watchdog. */
   | 'unfenceable'
   /** The master serves, but the group may not survive one more failure. */
   | 'degraded'
@@ -131,10 +140,8 @@ function unlinkedStatus(state: State, server: ServerId): PlainStatus {
 
 /** The status of a master that serves: whether it can survive one more failure. */
 function masterStatus(state: State, master: ServerId): PlainStatus {
-  if (state.config.lease !== null) {
-    const localMonitor = localMonitorOf(state, master);
-    if (localMonitor !== null && !isPresent(state, localMonitor)) return 'unfenceable';
-  }
+  const awaitsWatchdog = isDisarmed(state) && state.config.isWatchdogOff !== true;
+  if (awaitsWatchdog || !isAttended(state, master)) return 'unfenceable';
   if (failedServer(state) !== null) return 'takeover';
   if (lostSync(state, master) !== null) return 'syncLost';
   return isDegraded(state, master) ? 'degraded' : 'ok';

@@ -159,6 +159,8 @@ export interface HealthContext {
    * only while the server is fenced.
    */
   readonly firstLeaseMs: number;
+  /** For how long no monitor has heard the local monitor of this master, whose watchdog is armed; otherwise 0. */
+  readonly orphanedMs: number;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
   /** Why the local monitor has abandoned this master; absent or null if it has not. */
@@ -248,9 +250,11 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   if (health.refusals > 0) return refusalVerdict(health, from, at);
   const unansweredMs = missingMs(health, at.now);
   if (unansweredMs > at.config.downAfterMs + from.usualMs) return { evidence: 'silent', isDown: true };
+  // Its watchdog has stopped such a master, and nothing lets it continue.
+  const isOrphaned = from.orphanedMs > at.config.downAfterMs + from.usualMs;
   if (unansweredMs > suspicionMs(at.config) + from.usualMs) {
     // A master that was down only for lack of a lease is not lost because a response is late.
-    return { evidence: 'silent', isDown: health.isDown && health.evidence !== 'fenced' };
+    return { evidence: 'silent', isDown: isOrphaned || (health.isDown && health.evidence !== 'fenced') };
   }
   const { abandonment = null } = from;
   if (abandonment !== null) return { evidence: abandonment, isDown: true };
@@ -261,7 +265,8 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   if (health.fencedSinceMs !== null) {
     // The local monitor has had the lease and still has not unfenced the server, so the cause lies elsewhere.
     const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
-    return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
+    const isLasting = at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs;
+    return { evidence, isDown: isOrphaned || isLasting };
   }
   if (health.mismatchSinceMs !== null) {
     return { evidence: 'role-mismatch', isDown: at.now - health.mismatchSinceMs > at.config.downAfterMs };

@@ -1,4 +1,6 @@
-// The state of the local server's fence. The rules are in fencing/guard.ts.
+// The state of the local server's fence. The rules are in fencing/guard.ts and fencing/disarm.ts.
+
+import type { Epoch } from '../model/ids.js';
 
 /** `unknown` until the server's current process has been fenced or unfenced; `unfenced` only under a lease. */
 export interface Guard {
@@ -18,6 +20,16 @@ export interface Guard {
   readonly process: 'suspended' | 'killed' | null;
   /** Whether this monitor has led a failover in which every promotion failed, since it took that last resort. */
   readonly hasFailoverFailed: boolean;
+}
+
+/** Whether the local master may do without its watchdog. */
+export interface Disarm {
+  /** Whether an unfence has proven that the watchdog is armed, since this run last let the master do without it. */
+  isArmed: boolean;
+  /** This monitor is about to stop. */
+  isStopping: boolean;
+  /** The epoch in which this run has stored `isDisarmed` on a majority; null if it has not, or that has ended. */
+  recordedInEpoch: Epoch | null;
 }
 
 /** `isForbidden`: permission was denied, so a retry will fail too. */

@@ -59,8 +59,7 @@ export interface Underway {
     | 'promoting'
     | 'reverting'
     | 'committing'
-    | 'activating'
-    | 'unfencing';
+    | 'activating';
   readonly epoch: Epoch;
   readonly task: Task;
   readonly sinceMs: number;

@@ -1,6 +1,6 @@
 // The lease promises that a monitor has given and received. The rules are in lease/lease.ts.
 
-import type { CoreConfig, LeaseLength } from '../model/config.js';
+import { promiseMs, type CoreConfig, type LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { DurableRecord } from '../model/record.js';
 import type { GroupState } from '../model/group-state.js';
@@ -60,7 +60,7 @@ export interface Given {
  * lease on record or, without a record, as the configured one.
  */
 export function newLeaseState(config: CoreConfig, start: { now: number; record: DurableRecord | null }): LeaseState {
-  const owedMs = start.record?.longestLeaseMs ?? config.lease?.lengthMs ?? 0;
+  const owedMs = start.record?.longestLeaseMs ?? promiseMs(config);
   return {
     owedUntilMs: start.now + owedMs,
     recent: { sinceMs: start.now, maxMs: 0 },

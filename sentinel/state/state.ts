@@ -3,13 +3,13 @@
 import type { VirtualAddressHold } from './virtual-address-state.js';
 import type { RemoteActions } from './remote-action-state.js';
 import type { EventData } from '../model/event.js';
-import type { CoreConfig, Periods } from '../model/config.js';
+import { promiseMs, type CoreConfig, type Periods } from '../model/config.js';
 import type { Leadership } from './leadership.js';
 import type { ServerHealth } from './detector.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Tenure } from './tenure.js';
-import type { Guard } from './guard-state.js';
+import type { Disarm, Guard } from './guard-state.js';
 import type { LeaseState } from './lease-state.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
@@ -43,6 +43,7 @@ export interface State {
   readonly lease: LeaseState;
   /** The fence of the local server. */
   guard: Guard;
+  readonly disarm: Disarm;
   /**
    * Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at
    * first.
@@ -66,8 +67,6 @@ export interface State {
   leadership: Leadership;
   /** This monitor defers to another candidate until then. */
   standDownUntilMs: number;
-  /** When the master became unfenceable; null if it is not. */
-  unfenceableSinceMs: number | null;
   /** A new master that is not announced to clients until it accepts writes, or null. */
   unreportedSwitch: UnreportedSwitch | null;
   /** Whether the quorum considers the master down. */
@@ -153,7 +152,7 @@ export interface Peer {
   linkChangedAtMs: number | null;
   /** When its last heartbeat came, or the link last repeated it; null if none came on this link. */
   heardAtMs: number | null;
-  /** When it became absent, if its last link timed out; otherwise null. */
+  /** When its next heartbeat was due or its process exited, if its last link has ended; otherwise null. */
   missedAtMs: number | null;
   heartbeat: Heartbeat | null;
   /** When that heartbeat itself came. The times in it count from then. */
@@ -259,7 +258,7 @@ export function emitEvent(state: State, data: EventData, given: Version | null =
  * lost state writes nothing: after a restart it would mistake that record for everything it ever promised.
  */
 export function save(state: State, change: Partial<DurableRecord>): void {
-  const longestLeaseMs = Math.max(state.record.longestLeaseMs, state.config.lease?.lengthMs ?? 0);
+  const longestLeaseMs = Math.max(state.record.longestLeaseMs, promiseMs(state.config));
   state.record = { ...state.record, longestLeaseMs, ...change };
   if (state.muted !== null || state.isRecovering) return;
   persistRecord(state);

@@ -11,7 +11,7 @@ import { viewOf } from '../state/server-health.js';
 
 /** Times are monotonic ms. */
 export interface Watch {
-  readonly config: WatchConfig;
+  readonly config: CoreConfig;
   readonly periods: Periods;
   /** Shared with the other groups, and only read. */
   readonly liveness: Liveness;
@@ -37,9 +37,6 @@ export interface Watch {
 
 /** The effects that are possible in such a group. None of them changes a server. */
 export type WatchEffect = Extract<Effect, { kind: 'probe' | 'send' | 'link' | 'event' | 'answer' }>;
-
-/** Only the members and the times count. A watched group has no leases. */
-export type WatchConfig = CoreConfig & { readonly lease: null };
 
 /** Another monitor that watches the group. */
 export interface WatchingPeer {

@@ -1,6 +1,6 @@
 // The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
 
-import { periodsOf } from '../model/config.js';
+import { periodsOf, type CoreConfig } from '../model/config.js';
 import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
@@ -9,17 +9,10 @@ import type { ProbeResult } from '../model/report.js';
 import { forgetSilence, evaluateHealth, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
 import type { Liveness } from '../state/liveness-state.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
-import {
-  freshObservations,
-  heardAtMs,
-  ownObservation,
-  type Watch,
-  type WatchConfig,
-  type WatchEffect,
-} from './watch-state.js';
+import { freshObservations, heardAtMs, ownObservation, type Watch, type WatchEffect } from './watch-state.js';
 import { concernsIn } from '../show/notes.js';
 
-export function createWatch(config: WatchConfig, now: number, liveness: Liveness): Watch {
+export function createWatch(config: CoreConfig, now: number, liveness: Liveness): Watch {
   const others = config.voters.filter((voter) => voter !== config.self);
   return {
     config,
@@ -164,6 +157,7 @@ const HEALTH_CONTEXT = {
   lease: 'none',
   usualMs: 0,
   firstLeaseMs: 0,
+  orphanedMs: 0,
   hasLostData: false,
 } as const;
 

@@ -16,7 +16,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     servers: group.servers,
     quorum: group.quorum,
     down_after: toSeconds(group.downAfterMs),
-    lease: toSeconds(group.lease?.lengthMs ?? null),
+    lease: toSeconds(group.isWatched ? null : group.lease.lengthMs),
     watchdog: group.hasWatchdog === true,
     min_healthy_replicas: group.minHealthyReplicas,
     reboot_after: toSeconds(group.rebootAfterMs),

@@ -72,6 +72,7 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   /** 1 to the number of voters; null: a majority. */
   readonly quorum: number | null;
   readonly downAfterMs: number;
+  /** Unused in a watched group. */
   readonly lease: CoreConfig['lease'];
   /** The kernel blocks a master's traffic when its monitor stops renewing the lease. */
   readonly hasWatchdog?: true;

@@ -109,9 +109,10 @@ function resolveGroup(
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
     ...(led?.localProbeFactor === undefined ? {} : { localProbeFactor: led.localProbeFactor }),
     ...optionalSettings(group, engineKeys),
-    lease: isWatched ? null : resolveLease(group, kind.unfenceableMs(engineKeys)),
+    lease: resolveLease(group, led?.fenceMs?.(engineKeys) ?? 0),
     // A stateless application stops itself when its lease expires.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
+    ...(!isWatched && led?.hasData === true && !group.watchdog ? { isWatchdogOff: true } : {}),
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
     ...(context.monitor.takeover_from === undefined ? {} : { isTakingOver: true }),
     hasVirtualAddress: group.virtual_addresses.length > 0,
@@ -176,10 +177,14 @@ function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys'
   };
 }
 
-/** The margin covers clock drift: a tenth of the lease, but at least one message delay. */
-function resolveLease({ down_after, lease }: GroupTree, unfenceableMs: number): LeaseLength {
+/**
+ * The margin covers clock drift: a tenth of the lease, but at least one message delay. A fence starts a fifth of the
+ * lease before its end, so only the rest of `fenceMs` is added.
+ */
+function resolveLease({ down_after, lease }: GroupTree, fenceMs: number): LeaseLength {
   const lengthMs = lease ?? Math.max(500, down_after);
-  return { lengthMs, marginMs: Math.max(100, lengthMs / 10), unfenceableMs };
+  const stopMs = Math.ceil(1.1 * fenceMs - lengthMs / 5);
+  return { lengthMs, marginMs: Math.max(100, lengthMs / 10), ...(stopMs > 0 && { stopMs }) };
 }
 
 function resolveAuth({ auth }: GroupTree, textOf: TextOf): Auth | null {

@@ -1,6 +1,6 @@
 // Warnings about settings that are valid but rarely intended.
 
-import { hostOf } from '../../sentinel/index.js';
+import { hostOf, type MonitorId, type ServerId } from '../../sentinel/index.js';
 import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 
@@ -36,17 +36,19 @@ export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[]
   return warnings;
 }
 
-/** Servers that no monitor can act on. */
-function unmonitoredServers({ name, servers, voters, actsFrom }: GroupConfig): string[] {
-  if (actsFrom !== 'own-host') return [];
-  const unmonitored = servers.filter(
-    (server) => voters.filter((voter) => hostOf(voter) === hostOf(server)).length !== 1,
-  );
-  return unmonitored.map(
-    (server) =>
-      `group ${name}: ${server} cannot become master or follow a new master without exactly one monitor on its ` +
-      'host; run one there, and list it in monitor.peers',
-  );
+/** Servers that no monitor can promote. */
+function unmonitoredServers({ name, servers, voters, actsFrom, isWatched }: GroupConfig): string[] {
+  if (isWatched) return [];
+  const countBeside = (ids: readonly (MonitorId | ServerId)[], server: ServerId): number =>
+    ids.filter((id) => hostOf(id) === hostOf(server)).length;
+  const loss = actsFrom === 'own-host' ? 'become master or follow a new master' : 'become master';
+  return servers.flatMap((server) => {
+    const problem = `group ${name}: ${server} cannot ${loss}`;
+    if (countBeside(servers, server) > 1)
+      return `${problem} while another server of the group has the same address; give each server its own host`;
+    if (countBeside(voters, server) === 1) return [];
+    return `${problem} without exactly one monitor on its host; run one there, and list it in monitor.peers`;
+  });
 }
 
 function fixedMasterWarnings({ name, hasFixedMaster, voters, minHealthyReplicas }: GroupConfig): string[] {

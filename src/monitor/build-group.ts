@@ -28,8 +28,7 @@ import { releaseServer } from './release-server.js';
 
 export interface GroupDependencies {
   readonly engine: Engine<EngineSettings>;
-  /** Null if leases are disabled. */
-  readonly fencer: Fencer | null;
+  readonly fencer: Fencer;
   readonly watchdogs: readonly Watchdog[];
   readonly powerFence: PowerFence | undefined;
   /** Null if diverged writes are not saved. */
@@ -173,7 +172,7 @@ export class GroupBuilder {
   }
 
   async #probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>> {
-    const engine = this.#watchedEngine(config, { ...group, lease: null }, this.#caller(config));
+    const engine = this.#watchedEngine(config, { ...group, isWatched: true }, this.#caller(config));
     const probes = group.servers.map(async (server) => {
       const attached = engine.attach(server);
       try {
@@ -218,7 +217,7 @@ export class GroupBuilder {
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
   async #adoptFences(config: MonitorConfig): Promise<WatchdogProgram | null> {
     const running = new Set(config.groups.map(({ name }) => name));
-    const guarded = config.groups.filter(({ lease }) => lease !== null);
+    const guarded = config.groups.filter(({ isWatched }) => !isWatched);
     // The other hosts may have replaced the master of a group that cannot run here.
     const stalled = [...this.#options.members()].flatMap(([name, servers]) =>
       running.has(name) ? [] : servers.map(serverId),
@@ -273,10 +272,9 @@ async function openLostStore({ file, log, nowUnixMs, timers }: BuildGroupOptions
   return store;
 }
 
-function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
+function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: LostStore): LostAndFound {
   const { log, nowUnixMs, timers } = options;
   const config = options.file();
-  if (group.lease === null) return null;
   const { retentionMs } = config.lostAndFound;
   return new LostAndFound({
     store,
@@ -329,8 +327,7 @@ interface FenceDependencies {
   readonly watchdogs: readonly Watchdog[];
 }
 
-function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: FenceDependencies): Fencer | null {
-  if (group.lease === null) return null;
+function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: FenceDependencies): Fencer {
   const { timers, log, onFenceAttempt } = options;
   return createFencer({
     resolver: options.resolver,

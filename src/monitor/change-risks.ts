@@ -1,7 +1,7 @@
 // Predicts whether a change of the cluster configuration would stop writes, lose a quorum or allow two masters.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hostOf, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
+import type { GroupSnapshot, ProbeResult, ServerId } from '../../sentinel/index.js';
 import { isServing } from '../api/group-status.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { minServers } from '../config/min-servers.js';
@@ -52,7 +52,6 @@ function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: Group
   const voters = snapshot.monitors.filter(({ isLive, muted }) => isLive && muted === null).length;
   const replicas = snapshot.servers.filter((each) => each.role === 'replica' && isServing(each)).length;
   const [needed, neededBefore] = [minServers(after, snapshot) - 1, minServers(before, snapshot) - 1];
-  const absent = snapshot.monitors.filter(({ isLive }) => !isLive).map(({ monitor }) => hostOf(monitor));
   const addressing = (group: GroupConfig) => [group.virtualAddresses, group.addressMode, group.virtualAddressConflict];
   return [
     after.quorum !== before.quorum &&
@@ -61,10 +60,9 @@ function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: Group
     needed > neededBefore &&
       needed > replicas &&
       `the master would need ${countText(needed, 'replica')} for each write, and has ${replicas} that are healthy`,
-    // The master keeps the longer timeout until its monitor applies the change, but the voters would wait less.
-    (after.lease?.unfenceableMs ?? 0) < (before.lease?.unfenceableMs ?? 0) &&
-      absent.length > 0 &&
-      `a shorter replica_timeout could let two masters accept writes, unless you first start the monitor on ${absent.join(' and ')}`,
+    after.isWatchdogOff === true &&
+      before.isWatchdogOff !== true &&
+      'without the watchdog, nothing would stop a master whose monitor has died, so a failover after the loss of its host would need ts failover --force',
     before.virtualAddresses.length > 0 &&
       !isDeepStrictEqual(addressing(before), addressing(after)) &&
       'its virtual addresses would be released for a moment, which resets the connections to them',

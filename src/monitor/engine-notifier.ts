@@ -26,7 +26,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
   return (state) => {
     const { groupState, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
-    const lengthMs = leaseInUse(state)?.lengthMs;
+    const lengthMs = leaseInUse(state).lengthMs;
     engine.noteLease?.({
       untilMs,
       lengthMs,
@@ -35,7 +35,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
       mayHaveUnfenced: mayHaveUnfenced(state),
     });
     const detachment = detachmentHere(state);
-    const mayBeStale = state.config.lease === null ? groupState === null : !holdsLease(state);
+    const mayBeStale = !holdsLease(state);
     const isKnown = groupState === notified && state.config === notifiedConfig && mayBeStale === wasStale;
     if (isKnown && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
     notifiedConfig = state.config;
@@ -56,7 +56,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
         acknowledgements: acknowledgementsOf(state).required,
         mayBeStale,
         minHealthyReplicas: state.config.minHealthyReplicas,
-        leaseMs: state.config.lease?.lengthMs ?? 0,
+        leaseMs: state.config.lease.lengthMs,
       },
     });
   };

@@ -6,6 +6,7 @@ import {
   forecast,
   isFenceConfirmed,
   isReadyForRestart,
+  isReadyToStop,
   followsFormerGroup,
   finalWatchdogCommand,
   MAX_CONCERNS,
@@ -48,8 +49,7 @@ import { engineNotifier } from './engine-notifier.js';
 
 export interface GroupOptions extends CoreLoopOptions {
   readonly engine: Engine<EngineSettings>;
-  /** Null if leases are disabled. */
-  readonly fencer: Fencer | null;
+  readonly fencer: Fencer;
   readonly watchdogs?: readonly Watchdog[];
   readonly powerFence?: PowerFence | undefined;
   /** Null if a former master may rejoin immediately. */
@@ -78,12 +78,16 @@ export interface Group extends JobGroup {
   addresses(): Promise<readonly VirtualAddressReport[]>;
   /** Asks for a lease that outlasts a restart, and tells whether there is one. Absent for a watched group. */
   prepareRestart?(): boolean;
+  /** Tells the core that the monitor is stopping, and returns whether it may. Absent for a watched group. */
+  prepareStop?(): boolean;
   close(stop?: Stop): Promise<void>;
 }
 
 export interface Stop {
   /** The process is about to exit, and its successor will renew the lease. The virtual addresses stay until it ends. */
   readonly isRestart: boolean;
+  /** The cluster configuration no longer has the group. */
+  readonly isRemoval?: true;
 }
 
 /** Starts probing immediately; everything else is driven by input. */
@@ -182,14 +186,21 @@ export class LedGroup implements Group {
     return false;
   }
 
+  prepareStop(): boolean {
+    if (isReadyToStop(this.#state)) return true;
+    this.feed({ kind: 'stopping' });
+    return false;
+  }
+
   async close(stop?: Stop): Promise<void> {
     const written = this.#core.stop();
     const { watchdogs = [] } = this.#options;
-    for (const watchdog of watchdogs) watchdog.end(finalWatchdogCommand(this.#state));
+    const command = (stop?.isRemoval === true ? finalWatchdogCommand : watchdogCommand)(this.#state);
+    for (const watchdog of watchdogs) watchdog.end(command);
     this.#options.lostAndFound?.close();
     if (stop?.isRestart !== true || this.#mover?.hasWatchdog !== true) await this.#mover?.close();
     await written;
-    await this.#options.fencer?.close();
+    await this.#options.fencer.close();
     for (const watchdog of watchdogs) await watchdog.settled();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
     await this.#options.engine.close?.();
@@ -231,13 +242,13 @@ export class LedGroup implements Group {
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
     if (result.kind === 'answered' && followsFormerGroup(this.#state, server, result)) void reached.leave?.(timeoutMs);
-    const seen = this.#options.fencer?.completeProbe(server, result);
+    const seen = this.#options.fencer.completeProbe(server, result);
     this.#options.powerFence?.maybeCheck(server);
-    this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
+    this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen) });
   }
 
   async #inspect(server: ServerId): Promise<void> {
-    const process = (await this.#options.fencer?.inspect(server)) ?? null;
+    const process = await this.#options.fencer.inspect(server);
     this.feed({ kind: 'inspected', server, process });
   }
 
@@ -277,7 +288,7 @@ export class LedGroup implements Group {
 
   #execute(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { fencer, powerFence, lostAndFound, timers } = this.#options;
-    fencer?.require(requiredReplicas(this.#state), waivedReplicas(this.#state));
+    fencer.require(requiredReplicas(this.#state), waivedReplicas(this.#state));
     const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
@@ -312,7 +323,7 @@ export class LedGroup implements Group {
     if (known !== undefined) return known;
     const attached = this.#options.engine.attach(server);
     attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));
-    this.#options.fencer?.attach(attached);
+    this.#options.fencer.attach(attached);
     this.#servers.set(server, attached);
     this.#probeMs.set(server, null);
     return attached;

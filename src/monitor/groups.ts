@@ -30,6 +30,9 @@ export interface GroupsOptions {
 
 export const RESTART_PREPARATION = { timeoutMs: 8000, everyMs: 500 };
 
+/** A monitor that has just started leads nothing for one lease. The others stay only in case they are stopped together. */
+const STOP_PREPARATION = { voter: { timeoutMs: 1000, everyMs: 20 }, master: { timeoutMs: 7000, everyMs: 50 } };
+
 /** What a group should be. */
 interface Wanted {
   readonly key: string;
@@ -155,7 +158,19 @@ export class Groups {
     if (unready > 0) this.#options.log.warn({ masters: unready }, 'leases may expire during the restart');
   }
 
+  /** During a pause, first has the voters record that the local masters go on without this monitor. */
   async close(stop?: Stop): Promise<void> {
+    const findUnready = (): string[] =>
+      [...this.#byKey].flatMap(([key, group]) => (group.prepareStop?.() === false ? key : []));
+    const hasMaster = (key: string): boolean => {
+      const { self, lease } = this.#byKey.get(key)?.snapshot() ?? {};
+      return lease?.localMonitor === self;
+    };
+    const { timers, log } = this.#options;
+    await pollUntil(timers, () => findUnready().length === 0, STOP_PREPARATION.voter);
+    await pollUntil(timers, () => !findUnready().some(hasMaster), STOP_PREPARATION.master);
+    for (const group of findUnready().filter(hasMaster))
+      log.warn({ group }, 'the voters have not agreed to disarm the watchdog, so the master stops when its lease ends');
     await Promise.all([...this.#byKey.values()].map((group) => group.close(stop)));
   }
 
@@ -176,7 +191,7 @@ export class Groups {
 
   async #stop({ group, started: { key } }: Running): Promise<void> {
     this.#byKey.delete(key);
-    await group.close();
+    await group.close({ isRestart: false, isRemoval: true });
     this.#options.onStopped(key);
     this.#options.log.info({ group: key }, 'group stopped');
   }
@@ -188,9 +203,16 @@ export class Groups {
     if (!isReconfigured(applied, wanted)) return;
     const isMoved = ADDRESS_KEYS.some((key) => !isDeepStrictEqual(wanted.entry[key], applied.entry[key]));
     const openMover = () => builder.openMover(config, wanted.config);
-    // The power fence is built once, and the core must not rely on one that does not exist.
+    // The power fence and the watchdog are built once, and the core must not rely on one that does not exist.
     const hasPowerFence = started.config.hasPowerFence === true;
-    const settings = { ...wanted.config, group: wanted.config.name, self: config.monitor, hasPowerFence };
+    const isWatchdogOff = started.config.isWatchdogOff === true || wanted.config.isWatchdogOff === true;
+    const settings = {
+      ...wanted.config,
+      group: wanted.config.name,
+      self: config.monitor,
+      hasPowerFence,
+      isWatchdogOff,
+    };
     await group.reconfigure(settings, isMoved ? openMover : undefined);
   }
 

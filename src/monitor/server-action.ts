@@ -10,8 +10,7 @@ import { fetchWrites, gatherWrites, type Gathering } from './gather-writes.js';
 export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
   readonly timeoutMs: number;
-  /** Null if leases are disabled. */
-  readonly fencer: Fencer | null;
+  readonly fencer: Fencer;
   readonly powerFence?: PowerFence | undefined;
   /** Null if a former master may rejoin immediately. */
   readonly lostAndFound: LostAndFound | null;
@@ -31,11 +30,11 @@ export function actOnServer(
     case 'promote':
       return promote(effect, dependencies);
     case 'fence':
-      return fencer?.fence(effect.server, effect) ?? NO_FENCER;
+      return fencer.fence(effect.server, effect);
     case 'wake':
-      return fencer?.wake(effect.server, timeoutMs) ?? NO_FENCER;
+      return fencer.wake(effect.server, timeoutMs);
     case 'unfence':
-      return fencer?.unfence(effect.server, timeoutMs, effect.token) ?? NO_FENCER;
+      return fencer.unfence(effect.server, timeoutMs, effect);
     case 'follow':
       return server.follow(effect.master, {
         keepsClients: effect.keepsClients,
@@ -45,7 +44,7 @@ export function actOnServer(
     case 'saveDivergedWrites':
       return saveDivergedWrites(effect, dependencies);
     case 'powerOff':
-      return dependencies.powerFence?.powerOff(effect.server) ?? NO_FENCER;
+      return dependencies.powerFence?.powerOff(effect.server) ?? NO_POWER_FENCE;
     case 'hold':
       return server.hold(effect.timeoutMs, timeoutMs);
     case 'resume':
@@ -54,15 +53,15 @@ export function actOnServer(
 }
 
 async function promote(
-  { unfences, isReturn, witnesses = 0, source }: Extract<Effect, { kind: 'promote' }>,
+  { isReturn, witnesses = 0, source }: Extract<Effect, { kind: 'promote' }>,
   dependencies: ActionDependencies,
 ): Promise<ActionResult> {
-  const { server, timeoutMs, fencer } = dependencies;
+  const { server, timeoutMs } = dependencies;
   const fetched = source === undefined ? null : await fetchWrites(dependencies, source);
   const shortfall =
     witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
   if (shortfall !== null) return { isDone: false, reason: shortfall };
-  const result = await server.promote({ timeoutMs, unfences: unfences || fencer === null, isReturn });
+  const result = await server.promote({ timeoutMs, isReturn });
   return withFetchedAncestry(result, fetched);
 }
 
@@ -71,12 +70,11 @@ function saveDivergedWrites(
   { server, fencer, lostAndFound, fenceTimeoutMs, onSaveProgress }: ActionDependencies,
 ): Promise<ActionResult> {
   if (lostAndFound === null) return NOTHING_SAVED;
-  const isBlocked = fencer?.isBlocked(server.server) === true;
+  const isBlocked = fencer.isBlocked(server.server);
   return lostAndFound.save({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
 }
 
-/** The core never requests a fence if leases are disabled. */
-const NO_FENCER = Promise.resolve({ isDone: false, reason: 'leases are off' } as const);
+const NO_POWER_FENCE = Promise.resolve({ isDone: false, reason: 'this host has no power_fence' } as const);
 
-/** Nor does it request that diverged writes be saved. */
+/** For servers without data. */
 const NOTHING_SAVED = Promise.resolve({ isDone: true, position: null } as const);

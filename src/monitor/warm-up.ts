@@ -49,7 +49,7 @@ const GROUP = 'warm-up';
 const [A, B, C] = [serverId('a:6379'), serverId('b:6379'), serverId('c:6379')];
 const SERVERS = [A, B, C];
 const VOTERS = ['a:26379', 'b:26379', 'c:26379'].map(monitorId);
-const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1000 };
+const LEASE = { lengthMs: 1000, marginMs: 100 };
 const POSITION = { lineage: GROUP, offset: 1, ancestors: [] };
 /** In model time. A round needs a fraction of it. */
 const TIMEOUT_MS = 5000;

@@ -47,7 +47,7 @@ class WatchedGroup implements Group {
     this.#options = options;
     this.steering = options.engine.steering;
     const { config, engine, host, timers, unixOffsetMs } = options;
-    this.#watch = createWatch({ ...config, lease: null, unixOffsetMs: unixOffsetMs() }, timers.nowMs(), host.liveness);
+    this.#watch = createWatch({ ...config, unixOffsetMs: unixOffsetMs() }, timers.nowMs(), host.liveness);
     this.#servers = new Map(config.servers.map((server) => [server, engine.attach(server)]));
     for (const [server, attached] of this.#servers) {
       attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));

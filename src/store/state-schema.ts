@@ -37,6 +37,7 @@ const groupState = z.strictObject({
   failed: z.optional(z.strictObject({ server: SERVER, by: MONITOR, atUnixMs: TIME_MS })),
   shortLived: z.optional(z.array(SERVER)),
   soleVoter: z.optional(MONITOR),
+  isDisarmed: z.optional(z.literal(true)),
   ...AMENDMENT_FIELDS,
   sinceUnixMs: TIME_MS,
 });

@@ -37,6 +37,8 @@ export function lossText(loss: HostLoss): string {
       return `writes stop: ${noReplicaText(loss)}`;
     case 'paused':
       return `writes stop until you run ts failover. ${pauseText(loss)}`;
+    case 'masterNotStopped':
+      return `writes stop until you run ts failover ${loss.successor} --force, because the master has no armed watchdog`;
     case 'backoff':
       return `writes stop until the backoff expires or you run ts failover. ${backoffText(loss)}`;
     case 'quorumLost': {

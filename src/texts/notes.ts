@@ -5,6 +5,7 @@ import { splitAddress } from '../platform/endpoint/host-port.js';
 import { busyText } from './busy-text.js';
 import { backoffText, pauseText, restoreText } from './maintenance-text.js';
 import { orderCommand, acceptLossText, forceText, replicasText } from './exclusion-text.js';
+import { masterNotStoppedText } from './refusals.js';
 import { muteText, voterCountText } from './voting-text.js';
 import { writeStopText } from './status-text.js';
 import { isoTime, zonedTime } from '../platform/values/times.js';
@@ -144,6 +145,8 @@ type ServerNote = NoteOf<
   | 'noMaster'
   | 'promotionUnderway'
   | 'powerFenceAwaited'
+  | 'masterNotStopped'
+  | 'masterUnstoppable'
   | 'onlyServerDown'
   | 'lossUnconfirmed'
   | 'fixedMasterDown'
@@ -169,6 +172,15 @@ function serverText(note: ServerNote): string {
       return (
         `${note.target} will be promoted once the host of ${note.master} is powered off (power_fence). If this stalls, ` +
         `see ts history --all. If you know that the host is off: ts failover ${note.target} --force`
+      );
+    case 'masterNotStopped':
+      return `The master is not replaced: ${masterNotStoppedText(note)}`;
+    case 'masterUnstoppable':
+      return (
+        `The master ${note.master} has no armed watchdog, so a failover would have to be forced. ` +
+        (note.hasLocalMonitor
+          ? 'Start quorated on its host.'
+          : 'Run one monitor on its host, or move the master with ts switchover.')
       );
     case 'promotionUnderway':
       return `${note.target ?? '?'} is being promoted to replace ${note.master}. ` + 'If this stalls, check its log.';

@@ -1,6 +1,13 @@
 // The message and error code for each outcome of an operator's request.
 
-import type { ActionRefusal, Change, Outcome, ServerOutlook, AbortCause } from '../../sentinel/index.js';
+import type {
+  ActionRefusal,
+  Change,
+  MasterNotStopped,
+  Outcome,
+  ServerOutlook,
+  AbortCause,
+} from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { countText, durationText } from '../platform/values/measure-text.js';
@@ -181,6 +188,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `${server} could not be promoted, and no other replica is eligible; to choose one: ts failover ADDRESS --force`,
   ],
   powerFenceFailed: ['E_NOT_ELIGIBLE', powerFenceText],
+  masterNotStopped: ['E_NOT_ELIGIBLE', masterNotStoppedText],
   serverSilent: ['E_NOT_ELIGIBLE', ({ server }) => `${server} is unreachable; nothing was changed`],
   serverUnfit: [
     'E_NOT_ELIGIBLE',
@@ -351,6 +359,13 @@ function noReplicaText(
   const advice = acceptLossText(prospects) ?? (forceCandidate === undefined ? null : forceText(forceCandidate));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
+}
+
+export function masterNotStoppedText({ master, forceCandidate }: MasterNotStopped): string {
+  return (
+    `${master} may still accept writes, because its watchdog is not armed and its monitor has not confirmed a fence; ` +
+    `start quorated on its host, or make sure that the server has stopped and run: ts failover ${forceCandidate ?? 'ADDRESS'} --force`
+  );
 }
 
 export function powerFenceText({ server, target, abortCause }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {

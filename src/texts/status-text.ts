@@ -90,8 +90,6 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'no-connections':
     case 'misconfigured':
       return `${cause}. Check the server log.`;
-    case 'fenced':
-      return `${cause}. To unfence it, see docs/concepts/fencing.md.`;
   }
 }
 
@@ -113,7 +111,6 @@ const CAUSES = {
   stalled: 'its commits have stalled',
   'no-connections': 'it accepts no new connections',
   misconfigured: 'its settings are incompatible with the other servers',
-  fenced: 'it was fenced manually, and this group has no leases',
   'monitor-late': 'its local monitor is overloaded',
 } as const;
 

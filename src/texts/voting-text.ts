@@ -37,8 +37,6 @@ export function voteRefusalText(refusal: VoteRefusal): string {
       return `has promised ${refusal.localMonitor} a lease that expires in ${refusal.leftMs} ms`;
     case 'leaseForgotten':
       return `was restarted, and may have promised a lease that expires in ${refusal.leftMs} ms`;
-    case 'masterUnfenceable':
-      return `is waiting because the master is unfenceable and may accept writes for another ${refusal.leftMs} ms`;
     case 'masterUp':
       return `does not consider ${refusal.master} down`;
     case 'masterDown':

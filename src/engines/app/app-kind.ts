@@ -19,8 +19,6 @@ export const appKind: LedKind<'app', typeof keys> = {
   keys,
   actionTimeoutMs: 5000,
   localProbeFactor: 1,
-  // A program's lease expires before its monitor's.
-  unfenceableMs: () => 0,
   open: (settings, caller) =>
     createMemberEngine({
       settings,

@@ -21,8 +21,6 @@ export const serviceKind: LedKind<'service', typeof CHECK_KEYS> = {
   sharedTexts: ['check.path'],
   actionTimeoutMs: 5000,
   localProbeFactor: 1,
-  // The address expires with the lease.
-  unfenceableMs: () => 0,
   open: (settings, caller) => {
     const { clientName, timers, resolver } = caller;
     const access = { auth: settings.auth, tls: prepareTls(settings.tls, 'service'), clientName, timers };

@@ -51,6 +51,7 @@ export class CommandAgent {
   #linkedAtMs: number | null = null;
   #untilMs = 0;
   #mayBeWritable = false;
+  #wasUnfenced = false;
   #isFencing = false;
   #lastMessage = '';
 
@@ -86,7 +87,12 @@ export class CommandAgent {
     const { timers, signal } = this.#options;
     const sentAtMs = timers.nowMs();
     try {
-      const heartbeat = { instance: this.#instance, observation: this.#observation, done: this.#done };
+      const heartbeat = {
+        instance: this.#instance,
+        observation: this.#observation,
+        done: this.#done,
+        was_unfenced: this.#wasUnfenced,
+      };
       const { valid_ms, command } = agentResponseSchema.parse(await connection.send(heartbeat));
       this.#untilMs = Math.max(this.#untilMs, sentAtMs + valid_ms);
       if (command !== null && command.id !== this.#commandId) void this.#apply(command);
@@ -131,6 +137,7 @@ export class CommandAgent {
       kind !== 'fence' && kind !== 'unfence' && this.#mayBeWritable ? await this.#execute({ kind: 'fence' }) : null;
     if (unfenced !== null) return unfenced;
     this.#mayBeWritable ||= kind === 'unfence';
+    this.#wasUnfenced ||= kind === 'unfence';
     this.#isFencing = kind === 'fence';
     // No check runs meanwhile, and the last one must not get the server promoted.
     if (kind === 'reinit') this.#observation = { kind: 'down', reason: 'it is being reinitialized' };

@@ -16,8 +16,8 @@ export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   neededKeys: ['command'],
   actionTimeoutMs: 5000,
   localProbeFactor: 2,
-  // Without its monitor, the agent starts fencing when the lease expires.
-  unfenceableMs: ({ command }) => command?.timeout ?? 0,
+  // The agent starts the operator's program when the lease expires.
+  fenceMs: ({ command }) => command?.timeout ?? 0,
   jobs: ({ command }) => ((command?.reinit ?? []).length > 0 ? ['reinit'] : []),
   open: (settings, caller) =>
     createMemberEngine({ settings, caller, createLocal: (context) => new ScriptedServer(context) }),

@@ -46,6 +46,8 @@ export const agentHeartbeatSchema = z.object({
   instance: nameSchema,
   observation: observationSchema,
   done: z.nullable(z.object({ id: nameSchema, problem: z.nullable(reason) })),
+  /** A monitor has had this agent unfence the server. */
+  was_unfenced: z.optional(z.boolean()),
 });
 
 export type AgentHeartbeat = z.output<typeof agentHeartbeatSchema>;

@@ -88,9 +88,9 @@ export class ScriptedServer implements LocalMember {
       },
       onEnd: onChange,
       respond: (requestedAtMs) => ({
-        // Before the first group state, the server cannot have been replaced.
+        // Before the first group state, the server cannot have been replaced, unless this monitor has lost its state.
         valid_ms:
-          this.#lease?.hasGroupState === false
+          this.#lease?.hasGroupState === false && this.#socket.heartbeat?.was_unfenced !== true
             ? context.leaseMs
             : Math.max(0, (this.#lease?.untilMs ?? 0) - requestedAtMs),
         command: this.#wanted(),

@@ -59,7 +59,7 @@ export interface OtherPorts {
 export interface LedKind<Name extends string = string, Keys extends EngineKeys = EngineKeys>
   extends AnyKind<Name, Keys> {
   readonly elects: 'monitors';
-  /** `own-host`: only a server's local monitor can act on it. */
+  /** `own-host`: only a server's local monitor can act on it. `anywhere`: others can, except to promote or unfence it. */
   readonly actsFrom: 'anywhere' | 'own-host';
   /** Whether servers hold replicated data that can be lost, rather than just a role. */
   readonly hasData: boolean;
@@ -67,8 +67,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly guardsOnlyAddress?: true;
   /** Whether writes during a `hold` wait for `resume` or fail immediately. */
   readonly heldWrites: 'wait' | 'fail';
-  /** How long an unfenceable master keeps accepting writes after its host is partitioned. */
-  unfenceableMs(values: ValuesOf<Keys>): number;
+  /** The longest that a fence takes, if nothing else stops the server at the end of its lease. */
+  fenceMs?(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
   /** Whether a master that has too few replicas stops waiting for acknowledgements. */
@@ -121,7 +121,9 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly readerAddresses?: readonly { readonly address: string }[];
   readonly downAfterMs?: number;
   readonly rejoin?: 'automatic' | 'manual';
-  readonly lease?: { readonly lengthMs: number } | null;
+  readonly lease?: { readonly lengthMs: number };
+  /** The servers must never be reconfigured. Default: true. */
+  readonly isWatched?: boolean;
 }
 
 export interface ServerAccess {

@@ -272,8 +272,6 @@ export interface ResumeOptions {
 
 export interface PromoteOptions {
   readonly timeoutMs: number;
-  /** If false, the server is fenced atomically with the promotion. */
-  readonly unfences: boolean;
   /** Restores the role of the master in the group state. Changes nothing if it never lost the role. */
   readonly isReturn?: boolean;
 }

@@ -123,9 +123,9 @@ export class LocalServer implements EngineServer {
     return this.#probe('ping', timeoutMs);
   }
 
-  async promote({ timeoutMs, unfences }: PromoteOptions): Promise<ActionResult> {
+  async promote({ timeoutMs }: PromoteOptions): Promise<ActionResult> {
     const promoted = await this.#act({ kind: 'promote', commits: this.#options.commits() }, timeoutMs);
-    return this.#withPosition(promoted.isDone && unfences ? await this.#sendUnfence(timeoutMs) : promoted, timeoutMs);
+    return this.#withPosition(promoted, timeoutMs);
   }
 
   async fence({ timeoutMs }: FenceOptions): Promise<FenceResult> {

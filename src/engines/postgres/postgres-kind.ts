@@ -2,10 +2,7 @@
 
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
-import { POSTGRES_KEYS, POSTGRES_PORT, STANDBY_SILENCE_MS, neverSynchronous } from './host/keys.js';
-
-/** Covers the agent's 500 ms check interval, the standbys' 1 s reply interval, and the fence itself. */
-const FENCE_MARGIN_MS = 2000;
+import { POSTGRES_KEYS, POSTGRES_PORT, neverSynchronous } from './host/keys.js';
 
 const SERVER_JOBS = ['prepare', 'save', 'load', 'discard', 'reinit', 'restart'] as const;
 const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration'] as const;
@@ -31,7 +28,6 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   tlsRequest: [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f],
   actionTimeoutMs: 5000,
   localProbeFactor: 3,
-  unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
   continuesAlone: ({ postgres }) => postgres?.when_alone === 'continue',
   neverSynchronous: ({ postgres }) => (postgres === undefined ? [] : neverSynchronous(postgres)),

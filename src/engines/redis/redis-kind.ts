@@ -24,9 +24,6 @@ const keys = {
   ),
 };
 
-/** A master counts its healthy replicas once a second, and measures their lag in whole seconds. */
-const COUNT_PERIOD_MS = 2000;
-
 export const redisKind: LedKind<'redis', typeof keys> = {
   name: 'redis',
   defaultPort: 6379,
@@ -37,7 +34,6 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   heldWrites: 'wait',
   keys,
   sharedKeys: ['replica_timeout'],
-  unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
   jobs: () => ['reinit'],
   backupTool: async (settings, options) => (await import('./backup/backup-tool.js')).redisBackupTool(settings, options),
   setup: async () => (await import('./setup/setup.js')).redisSetup,
@@ -46,14 +42,14 @@ export const redisKind: LedKind<'redis', typeof keys> = {
     'Each redis.conf is rewritten, without the include of redis-managed.conf.',
     'The monitors no longer tell Sentinel clients where the master is.',
   ],
-  open: ({ auth, tls, engineKeys, servers, lease = null }, caller) =>
+  open: ({ auth, tls, engineKeys, servers, isWatched = true }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
       renamed: engineKeys.renamed_commands,
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
       identities: new IdentityCheck(caller, servers),
-      hasLeases: lease !== null,
+      hasLeases: !isWatched,
       isAudited: caller.home !== undefined,
       ...caller,
     }),

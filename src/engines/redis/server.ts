@@ -72,7 +72,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     limitFullSyncs: (rule) => session.limitFullSyncs(rule),
     promote: makeMaster,
     // A replica without a link refuses PSYNC, so it must become a fenced master.
-    prepareSource: (timeoutMs) => makeMaster({ timeoutMs, unfences: false, isReturn: true }),
+    prepareSource: (timeoutMs) => makeMaster({ timeoutMs, isReturn: true }),
     fence: async ({ timeoutMs, saveTimeoutMs }) => {
       const saveLimits = saveTimeoutMs === undefined ? undefined : limits.saver(server, saveTimeoutMs);
       const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, saveLimits);
@@ -80,7 +80,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
-    leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { unfences: false, limits: null })),
+    leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { withholdsFullSyncs: true })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
     unfence: async ({ timeoutMs, isWanted, waivedReplicas }) => {
       let given = limits.of(server, waivedReplicas);
@@ -190,8 +190,7 @@ function actor(server: ServerId, session: Session) {
 function promoter({ server, limits }: RedisServerOptions, act: ReturnType<typeof actor>): EngineServer['promote'] {
   return ({ timeoutMs, ...request }) => {
     const saveLimits = limits.saver(server, SAVE_FRACTION * timeoutMs);
-    const target = { ...request, limits: limits.of(server), saveLimits };
-    return act(timeoutMs, (peer) => promote(peer, target));
+    return act(timeoutMs, (peer) => promote(peer, { ...request, saveLimits }));
   };
 }
 

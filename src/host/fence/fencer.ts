@@ -6,6 +6,7 @@ import {
   type LastResort,
   type ProbeResult,
   type ProcessReport,
+  type ServerAction,
   type ServerId,
   type ServerReport,
 } from '../../../sentinel/index.js';
@@ -56,8 +57,8 @@ export interface Fencer {
   wake(server: ServerId, timeoutMs: number): Promise<ActionResult>;
   /** Looks at the process of a local server. Null if the engine controls none. */
   inspect(server: ServerId): Promise<ProcessReport | null>;
-  /** Waits for a running fence first. */
-  unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
+  /** Waits for a running fence first. Fails unless the watchdog is armed, or the options say that it need not be. */
+  unfence(server: ServerId, timeoutMs: number, options?: UnfenceOptions): Promise<ActionResult>;
   /**
    * Adds local knowledge to a probe: a blocked server is fenced regardless of its settings. Removes the block once the
    * server itself refuses writes, so that the other monitors can see it again.
@@ -78,6 +79,8 @@ export interface FenceOptions {
   /** Default: `none`. */
   readonly lastResort?: LastResort;
 }
+
+type UnfenceOptions = Pick<Extract<ServerAction, { kind: 'unfence' }>, 'token' | 'isDisarmed'>;
 
 export function createFencer(options: FencerOptions): Fencer {
   let required = { minReplicas: 0, waived: 0 };
@@ -109,9 +112,11 @@ export function createFencer(options: FencerOptions): Fencer {
       const { hasUnixSocket, ...report } = found;
       return { ...report, isBlockable: options.hasPacketFilter && hasUnixSocket !== true };
     },
-    unfence: (server, timeoutMs, token) => {
+    unfence: (server, timeoutMs, given) => {
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : requestUnfence(options, found, { timeoutMs, token, ...required });
+      return found === undefined
+        ? unknown(server)
+        : requestUnfence(options, found, { ...given, timeoutMs, ...required });
     },
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
@@ -320,9 +325,8 @@ function maybeReadmit(options: FencerOptions, { engineServer, queue }: ServerFen
   void queue.submit({ name: 'readmit', isCancellable: true, start, deadline: null });
 }
 
-interface UnfenceRequest {
+interface UnfenceRequest extends UnfenceOptions {
   readonly timeoutMs: number;
-  readonly token: number | undefined;
   readonly minReplicas: number;
   readonly waived: number;
 }
@@ -331,14 +335,18 @@ interface UnfenceRequest {
 async function unfence(
   options: FencerOptions,
   { engineServer, escalation }: ServerFence,
-  { timeoutMs, token, minReplicas, waived }: UnfenceRequest,
+  { timeoutMs, token, isDisarmed, minReplicas, waived }: UnfenceRequest,
   isWanted: () => boolean,
 ): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
   const startedAtMs = timers.nowMs();
   // Arm the watchdog first: this monitor may die immediately after unfencing the server.
-  for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
+  for (const watchdog of options.watchdogs ?? []) {
+    await watchdog.settled();
+    const problem = isDisarmed === true ? null : watchdog.whyNotArmed();
+    if (problem !== null) return { isDone: false, reason: `the watchdog of ${server} is not armed: ${problem}` };
+  }
   const waivedReplicas = waived > 0 && (await isCoveredByWatchdog(options, escalation)) ? waived : 0;
   const result = await engineServer.unfence({ timeoutMs, token, isWanted, waivedReplicas });
   if (!result.isDone || !isWanted()) return result;

@@ -36,9 +36,7 @@ export class Watchdog {
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
   follow(command: WatchdogCommand | null): void {
-    // A first lease may be late, which is no reason to reset the host.
-    const isSpared = command?.kind === 'renew' && command.isProvisional && this.#options.program.device !== undefined;
-    this.#wanted = isSpared ? { kind: 'expire', server: command.server } : command;
+    this.#wanted = command;
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
@@ -65,6 +63,13 @@ export class Watchdog {
   /** Whether the kernel has stopped the traffic, so that this monitor reaches the server only after `settled`. */
   hasExpired(): boolean {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
+  }
+
+  /** Why the server must not be unfenced; null if this watchdog would stop it, or is a device, which is optional. */
+  whyNotArmed(): string | null {
+    if (this.#options.program.device !== undefined) return null;
+    const isArmed = this.#sent?.kind !== 'disarm' && this.#expiresAtMs < Number.POSITIVE_INFINITY;
+    return this.#failure ?? (isArmed ? null : 'it has not confirmed the lease');
   }
 
   /** Whether the kernel drops the traffic when the lease expires. False for a device, which would reset the host. */

@@ -178,7 +178,7 @@ async function serverFindings(preflight: Preflight, { group, path }: LocalGroup)
       // An engine that acts only locally kills the server itself.
       return [
         ...ofServer,
-        ...(group.lease === null || group.actsFrom === 'own-host' ? [] : await killFindings(preflight, server, at)),
+        ...(group.isWatched || group.actsFrom === 'own-host' ? [] : await killFindings(preflight, server, at)),
       ];
     }),
   );

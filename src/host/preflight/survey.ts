@@ -68,7 +68,7 @@ async function readMachine(): Promise<string> {
 async function isPersistent(server: ServerId, group: GroupConfig, options: SurveyOptions): Promise<boolean | null> {
   const kind = engineOf(group.engine);
   if (kind.elects === 'servers' || !kind.hasData) return null;
-  const attached = kind.open({ ...group, lease: null }, { ...options, clientName: 'quorate-check' }).attach(server);
+  const attached = kind.open({ ...group, isWatched: true }, { ...options, clientName: 'quorate-check' }).attach(server);
   const result = await attached.isPersistent?.(TIMEOUT_MS);
   await attached.close();
   return result ?? null;

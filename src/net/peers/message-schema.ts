@@ -64,6 +64,7 @@ const groupState: z.ZodMiniType<GroupState> = z.object({
   failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
   shortLived: z.optional(list(server)),
   soleVoter: z.optional(monitor),
+  isDisarmed: z.optional(z.literal(true)),
   ...AMENDMENT_FIELDS,
   sinceUnixMs: timeMs,
 });
@@ -145,7 +146,6 @@ const action: z.ZodMiniType<DelegatedAction> = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('promote'),
     server,
-    unfences: z.boolean(),
     isReturn: z.boolean(),
     witnesses: z.optional(z.int().check(z.gte(0), z.lte(MAX_MEMBERS))),
     source: z.optional(server),

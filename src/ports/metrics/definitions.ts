@@ -91,7 +91,6 @@ const PHASES = namesOf<'election' | Exclude<LeadershipState, 'idle' | 'looking' 
   reverting: 1,
   committing: 1,
   activating: 1,
-  unfencing: 1,
 });
 const FENCE_METHODS = namesOf<FenceMethod>({ refuse: 1, disconnect: 1, block: 1, stop: 1, suspend: 1, kill: 1 });
 const RESULTS = namesOf<FenceOutcome['result']>({ done: 1, failed: 1, skipped: 1 });

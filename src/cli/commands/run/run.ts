@@ -79,7 +79,7 @@ async function runAgent(io: Io, options: RunOptions, context: RunContext): Promi
   // Rereads the file, so that adding a host does not require restarting the agent.
   const isListed = (server: string): boolean =>
     lists(config, server) || lists(readConfig(localConfigFile(io, options), { hostName: hostname() }), server);
-  await new CommandAgent({ ...context, env, settings, isListed, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
+  await new CommandAgent({ ...context, env, settings, isListed, leaseMs: group?.lease.lengthMs ?? 0 }).run();
   return EXIT.ok;
 }
 

@@ -72,7 +72,7 @@ export async function loadSnapshot(access: SessionOptions, file: string, control
   } finally {
     await act(async (peer) => {
       await requireTls(peer);
-      return promote(peer, { unfences: false, limits: null });
+      return promote(peer, { withholdsFullSyncs: true });
     }).finally(() => {
       listener.close();
       void session.close();

@@ -270,7 +270,7 @@ export function syncContextOf(session: Session, { address, auth, tls, renamed, t
       session.run({
         kind: 'action',
         timeoutMs: DETACH_TIMEOUT_MS,
-        task: (peer) => promote(peer, { unfences: false, limits: null }),
+        task: (peer) => promote(peer, { withholdsFullSyncs: true }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
     requestFullSync: (socket) => requestFullSync(session, socket, timers),

@@ -1,6 +1,9 @@
-// Power fencing: a failover promotes only once the lost master's local monitor has confirmed the fence, or the leader
-// has powered off its host. This also covers a suspended host, which no lease can stop.
+// Holds a promotion back until the lost master is known to have stopped, where the end of its lease does not show that:
+// its watchdog is disarmed, or the operator has set up power fencing, which also covers a suspended host. The proof is
+// the word of its local monitor, or a host that is powered off.
 
+import { masterNotStopped } from '../detection/force.js';
+import { isDisarmed } from '../fencing/disarm.js';
 import { isFenceReported } from '../detection/witnesses.js';
 import { isPresent, localMonitorOf } from '../members/members.js';
 import { leaderTimeoutMs, backOffAfterFailure } from '../members/pace.js';
@@ -13,9 +16,10 @@ import { endRequests } from './request-replies.js';
 import { masterAfter, proceed, proceedPromoting } from './underway.js';
 
 /** Whether this failover must wait until the lost master is fenced. With `--force`, the operator vouches for that. */
-export function needsPowerFence(state: State, leadership: Underway): boolean {
+export function needsFenceProof(state: State, leadership: Underway): boolean {
   const { task, epoch } = leadership;
-  if (state.config.hasPowerFence !== true || !isRuleOn(state.config, 'power-fence')) return false;
+  const hasPowerFence = state.config.hasPowerFence === true && isRuleOn(state.config, 'power-fence');
+  if (!hasPowerFence && !isDisarmed(state)) return false;
   if (task.kind !== 'failover' || task.isForced === true) return false;
   return lostMaster(state, leadership) !== task.target && !isFenceReported(state, epoch);
 }
@@ -27,9 +31,14 @@ export function confirmByMs(state: State, leadership: Underway): number {
   return leadership.sinceMs + leaderTimeoutMs(state) + (isHeard ? state.periods.livenessMs : 0);
 }
 
-/** Called when the fence was not confirmed in time. */
-export function powerOff(state: State, leadership: Underway): Underway {
+/** Powers the host off. Without a power fence the plan stays in the group state, and the next leader tries again. */
+export function onFenceUnconfirmed(state: State, leadership: Underway): Underway | Idle {
   const server = lostMaster(state, leadership);
+  if (state.config.hasPowerFence !== true) {
+    endRequests(state, masterNotStopped(state, server));
+    backOffAfterFailure(state, state.periods.retryMs);
+    return { state: 'idle' };
+  }
   emitEvent(state, { kind: 'powerFenceStarted', server });
   emit(state, { kind: 'powerOff', server });
   return proceed(state, leadership, 'fencing');

@@ -1,0 +1,84 @@
+// A master without an armed watchdog: one that ran before its group was formed, one whose monitors are stopped on
+// purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
+// replaces the master unless it is known to have stopped (failover/fence-proof.ts).
+
+import { holdsLease, localMaster } from '../lease/lease.js';
+import { isHeardByOthers, isPresent, localMonitorOf } from '../members/members.js';
+import { isAtRest, type Amendment, type GroupState } from '../model/group-state.js';
+import type { ServerId } from '../model/ids.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import type { Amendments } from '../state/leadership.js';
+import { currentPause } from '../state/pause.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+
+/** Whether the end of the master's lease does not show that it has stopped. */
+export function isDisarmed({ record, config }: State): boolean {
+  return record.groupState?.isDisarmed === true && isRuleOn(config, 'disarmed-master-stays');
+}
+
+/** Whether nothing could show that the master has stopped: no watchdog, no power fence, and no word from its monitor. */
+export function isUnstoppable(state: State): boolean {
+  const master = state.record.groupState?.master;
+  if (master === undefined || !isDisarmed(state) || state.config.hasPowerFence === true) return false;
+  const localMonitor = localMonitorOf(state, master);
+  return localMonitor === null || !(isPresent(state, localMonitor) || isHeardByOthers(state, localMonitor));
+}
+
+/** For the first group state. A fenced master accepts writes only after its local monitor has armed the watchdog. */
+export function firstDisarm(state: State, master: ServerId): Amendment {
+  const isClosed = healthOf(state, master).report?.isFenced === true || state.config.isCluster === true;
+  return isClosed ? {} : { isDisarmed: true };
+}
+
+/**
+ * Whether the local master may accept writes without its watchdog. The group state alone does not permit that, because a
+ * majority may never store it, or may have a later one.
+ */
+export function mayDisarm(state: State): boolean {
+  if (!wantsDisarm(state) || localMaster(state) === null) return false;
+  return state.disarm.recordedInEpoch === state.record.promised || !isRuleOn(state.config, 'record-before-disarm');
+}
+
+/** Whether the local master must stay fenced until `mayDisarm`. One that accepts writes already has had that permission. */
+export function awaitsDisarm(state: State, server: ServerId): boolean {
+  const { config, guard, record } = state;
+  if (config.isWatchdogOff !== true || guard.state === 'unfenced' || guard.state === 'unfencing') return false;
+  const isOpen = guard.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
+  return !mayDisarm(state) && !(isOpen && record.groupState?.isDisarmed === true);
+}
+
+/** The amendment that the master's local monitor must make next, or null. */
+export function disarmStep(state: State): Amendments | null {
+  const { groupState } = state.record;
+  if (groupState === null || !isAtRest(groupState) || localMaster(state) === null) return null;
+  if (wantsDisarm(state)) return mayDisarm(state) ? null : { proposed: { isDisarmed: true }, decided: null };
+  const isArmed = state.disarm.isArmed && state.guard.state === 'unfenced' && holdsLease(state);
+  return isArmed && groupState.isDisarmed === true ? { proposed: { isDisarmed: undefined }, decided: null } : null;
+}
+
+/** Whether an unfence need not find the watchdog armed. */
+export function isWatchdogWaived(state: State): boolean {
+  return state.config.isWatchdogOff === true || mayDisarm(state);
+}
+
+/** A majority has stored this group state, which this monitor has written. */
+export function noteRecorded(state: State, { epoch, phase, isDisarmed: isRecorded }: GroupState): void {
+  if (isRecorded === true && phase === 'stable' && localMaster(state) !== null) state.disarm.recordedInEpoch = epoch;
+}
+
+/**
+ * Whether a monitor that is stopping has nothing to wait for. During a pause, the master's monitor records that the
+ * master goes on without it, and needs the other monitors for that if they are all stopped at once.
+ */
+export function isReadyToStop(state: State): boolean {
+  const { groupState } = state.record;
+  if (groupState === null || currentPause(state) === null) return true;
+  if (localMaster(state) !== null) return mayDisarm(state) || !holdsLease(state);
+  return state.durable.groupState?.isDisarmed === true || state.lease.given?.isRenewed !== true;
+}
+
+/** An operator who stops the master's monitor during a pause means the master to go on. */
+function wantsDisarm(state: State): boolean {
+  return state.config.isWatchdogOff === true || (state.disarm.isStopping && currentPause(state) !== null);
+}
