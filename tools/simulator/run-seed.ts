@@ -15,7 +15,7 @@ import { watchDivergedWrites } from './checkers/diverged-writes.js';
 import { watchMembers } from './checkers/members.js';
 import { watchVirtualAddress } from './checkers/virtual-address.js';
 import { watchNeedlessFailovers } from './checkers/needless-failover.js';
-import { countWriters, watchWriters } from './checkers/one-writer.js';
+import { watchWriters } from './checkers/one-writer.js';
 import { watchConfirmDelay, watchPauses, watchRejoin } from './checkers/policies.js';
 import { watchTokens } from './checkers/tokens.js';
 import { watchPromises, watchStaleEpochs } from './checkers/promises.js';
@@ -155,8 +155,6 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     ledger = new Ledger(cluster);
     return ledger.observer;
   };
-  const leaseChecks =
-    scenario.settings.lease === null ? [countWriters] : [watchWriters, watchLeases, watchPromises, watchDivergedWrites];
   const checkers = [
     watchVirtualAddress,
     watchElections,
@@ -172,6 +170,10 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     watchCommits,
     watchTokens,
     watchPauses,
+    watchWriters,
+    watchLeases,
+    watchPromises,
+    watchDivergedWrites,
     ...((scenario.settings.confirmDelayMs ?? 0) > 0 ? [watchConfirmDelay] : []),
     ...(scenario.settings.rejoin === 'manual' ? [watchRejoin] : []),
     ...(scenario.settings.hasFixedMaster === true ? [watchFixedMaster] : []),
@@ -182,16 +184,17 @@ function newRun(scenario: Scenario, options: SeedOptions & { readonly beside?: W
     isLogged: options.isLogged ?? false,
     settingsOf: (n) => scenario.hostSettings[n - 5] ?? {},
     clockOf: (n) => scenario.clocks[n - 5] ?? { rate: 1, offsetMs: 0 },
-    watch: [...checkers, ...leaseChecks, createLedger, () => countFailovers(counts), ...(options.watch ?? [])],
+    watch: [...checkers, createLedger, () => countFailovers(counts), ...(options.watch ?? [])],
     prepare: (created) => prepareServers(created, scenario),
   });
   if (ledger === null) throw new TypeError('the world has no ledger');
   return { scenario, world, ledger, counts };
 }
 
-function prepareServers(world: World, { replicaRule, streamMs, reportsAncestor, neverPromoted }: Scenario): void {
+/** Behind the packet filter, the servers of every other world have a stock configuration file. */
+function prepareServers(world: World, { seed, replicaRule, streamMs, reportsAncestor, neverPromoted }: Scenario): void {
   for (const server of world.servers.values()) {
-    const startsFenced = replicaRule !== null;
+    const startsFenced = seed % 2 === 0;
     Object.assign(server, { startsFenced, replicaRule, reportsAncestor, streamMs: streamMs[server.n - 5] ?? 0 });
     if (neverPromoted.includes(server.n - 5)) server.priority = 0;
   }

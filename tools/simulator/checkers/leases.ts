@@ -1,53 +1,39 @@
 // Checks `writes-under-lease`: a server accepts writes only while a majority of the voters has promised not to replace
-// it. The promises are reconstructed from the messages.
+// it, or has stored that it may do without a watchdog. The promises are reconstructed from the messages.
 
-import { leaseInUse, type Effect, type MonitorId, type ServerId } from '../../../sentinel/index.js';
-import type { Excuse } from '../model/excuses.js';
-import { isAwake, worldTime, type Host } from '../model/host.js';
+import type { Effect, GroupState, MonitorId } from '../../../sentinel/index.js';
+import { worldTime, type Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
+import type { ModelServer } from '../model/model-server.js';
 import { Violation } from '../model/violation.js';
-import { configsOf, leaseMsOf } from '../model/timeouts.js';
-import { electoratesOf, holdsForMajority, localMonitorOf } from '../model/voters.js';
+import { configsOf } from '../model/timeouts.js';
+import { electoratesOf, holdsForMajority, isNewer, localMonitorOf, newestGroupState } from '../model/voters.js';
+import { trackAssumptions } from './assumptions.js';
 import { LeaseRequests } from './lease-requests.js';
-import { LocalMonitors, isUnaware, trackWatchdog } from './unfenceable.js';
-
-/**
- * How long an unreachable local monitor may take to notice that a leader has unfenced its server, on top of one lease.
- */
-const NOTICE_UNFENCE_MS = 500;
 
 export function watchLeases(cluster: Cluster): Observer {
-  const localMonitors = new LocalMonitors(cluster);
-  const armed = trackWatchdog(cluster);
+  const assumptions = trackAssumptions(cluster);
   const requests = new LeaseRequests();
   const promises = new Map<MonitorId, LeasePromise>();
   const electorates = new Map<MonitorId, Electorates>();
   const longest = new Map<MonitorId, number>();
-  const unfences = new RemoteUnfences(cluster);
   return {
-    onAction: (server, action, by) => {
-      armed.onAction(server, action, by);
-      if (action.kind === 'unfence' && by.n !== server.n) unfences.note(server.id);
-    },
     onStart: (host) => void promises.delete(host.monitor),
-    onStateLost: (host) => {
-      armed.onStateLost(host);
-      longest.set(host.monitor, longestOf(cluster));
+    onStateLost: (host) => void longest.set(host.monitor, longestOf(cluster)),
+    onStored: (host, record) => {
+      assumptions.observer.onStored?.(host, record);
+      noteElectorates(electorates, host, electoratesOf(cluster, record));
     },
-    onStored: (host, record) => noteElectorates(electorates, host, electoratesOf(cluster, record)),
     onDelivered: (to, from, message) => {
       requests.note(to.monitor, from, message, cluster.scheduler.now);
       if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from) promises.delete(to.monitor);
     },
     onEffect: (host, effect) => {
-      if (effect.kind === 'claimVirtualAddress')
-        checkCoverage(cluster, {
-          localMonitor: host,
-          atMs: fencedAtMs(cluster, host, effect.untilMs),
-          promises,
-          electorates,
-          longest,
-        });
+      if (effect.kind === 'claimVirtualAddress') {
+        const atMs = fencedAtMs(cluster, host, effect.untilMs);
+        if (!isCovered(cluster, { localMonitor: host, atMs, promises, electorates, longest }))
+          throw uncovered(host, atMs);
+      }
       if (effect.kind !== 'send') return;
       const votedFor = voteIn(host, effect);
       if (votedFor !== null && promises.get(host.monitor)?.localMonitor !== votedFor)
@@ -66,62 +52,62 @@ export function watchLeases(cluster: Cluster): Observer {
       promises.set(host.monitor, { localMonitor: effect.to, untilMs, ...renewal });
     },
     afterEvent: () => {
-      localMonitors.update();
+      assumptions.observer.afterEvent?.();
+      const atMs = cluster.scheduler.now;
       for (const server of cluster.servers.values()) {
         const localMonitor = server.isWritable ? localMonitorOf(cluster, server) : null;
-        if (localMonitor === null) continue;
-        const isJustUnfenced = unfences.mayBeUnnoticed(server.id, localMonitor);
-        const excuse = armed.isArmed(server)
-          ? null
-          : excuseOf(localMonitor, localMonitors.isGuarded(server), isJustUnfenced);
-        checkCoverage(cluster, { localMonitor, atMs: cluster.scheduler.now, promises, electorates, longest }, excuse);
+        if (localMonitor === null || isCovered(cluster, { localMonitor, atMs, promises, electorates, longest }))
+          continue;
+        if (bindsEveryLeader(cluster, server)) continue;
+        const assumption = assumptions.brokenFor(server);
+        if (assumption === null) throw uncovered(localMonitor, atMs);
+        cluster.excuse(`writes-under-lease/${assumption}`);
       }
     },
   };
 }
 
-/** Tracks by when a local monitor must have noticed that a leader has unfenced its server. */
-class RemoteUnfences {
-  readonly #cluster: Cluster;
-  readonly #noticedByMs = new Map<ServerId, number>();
-  /** The start of each host's latest backlog that was added to that time. */
-  readonly #countedWaits = new Map<Host, number>();
-
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster;
-  }
-
-  note(server: ServerId): void {
-    this.#noticedByMs.set(server, this.#cluster.scheduler.now + leaseMsOf(this.#cluster) + NOTICE_UNFENCE_MS);
-  }
-
-  mayBeUnnoticed(server: ServerId, localMonitor: Host): boolean {
-    const [byMs, { sinceMs, untilMs }] = [this.#noticedByMs.get(server) ?? 0, localMonitor.wait];
-    if (this.#cluster.scheduler.now >= byMs) return false;
-    if (localMonitor.backlog !== null && this.#countedWaits.get(localMonitor) !== sinceMs)
-      this.#noticedByMs.set(server, byMs + untilMs - sinceMs);
-    this.#countedWaits.set(localMonitor, sinceMs);
-    return true;
-  }
+function uncovered({ monitor }: Host, atMs: number): Violation {
+  const text = `the server of ${monitor} accepts writes at ${Math.round(atMs)} ms, but no majority has promised it a lease`;
+  return new Violation('writes-under-lease', text);
 }
 
-/** Why this monitor's server may accept writes without a lease; null if it may not. */
-function excuseOf(localMonitor: Host, isGuarded: boolean, isJustUnfenced: boolean): Excuse | null {
-  if (!isAwake(localMonitor)) return 'writes-under-lease/local-monitor-absent';
-  if (isUnaware(localMonitor)) return 'writes-under-lease/local-monitor-without-group-state';
-  if (!isGuarded) return 'writes-under-lease/local-monitor-just-started';
-  return isJustUnfenced ? 'writes-under-lease/unfenced-by-leader' : null;
+/**
+ * Whether the newest group state of every majority says that the server has no watchdog, or does not exist yet. A voter
+ * that has lost its state learns the newest one before it votes.
+ */
+function bindsEveryLeader(cluster: Cluster, server: ModelServer): boolean {
+  const newest = newestGroupState(cluster);
+  const stateOf = (voter: MonitorId): GroupState | null => {
+    const { disk = null, forgotten = null } = cluster.hosts.get(voter) ?? {};
+    if (disk === null) return newest;
+    return forgotten !== null && (disk.groupState === null || isNewer(forgotten, disk.groupState))
+      ? forgotten
+      : disk.groupState;
+  };
+  const binds = (each: GroupState | null): boolean =>
+    each === null || (each.isDisarmed === true && each.master === server.id);
+  const isNoNewer = (a: GroupState | null, b: GroupState | null): boolean =>
+    a === null || (b !== null && !isNewer(a, b));
+  return [...cluster.hosts.keys()]
+    .map(stateOf)
+    .every(
+      (found) =>
+        binds(found) ||
+        !electoratesOf(cluster, { groupState: found }).every((voters) =>
+          holdsForMajority(voters, (voter) => isNoNewer(stateOf(voter), found)),
+        ),
+    );
 }
 
 /**
  * A local monitor claims the virtual addresses until the moment it would start fencing, and fencing may take a fifth of
- * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment. The
- * core may say which of its configured leases it uses, but not that it uses a shorter one than all of them.
+ * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment. After a change
+ * of the setting, it may still go by the shorter lease.
  */
 function fencedAtMs(cluster: Cluster, localMonitor: Host, claimedUntilMs: number): number {
-  const lease = localMonitor.state === null ? null : leaseInUse(localMonitor.state);
-  const shortestMs = Math.min(...configsOf(cluster, localMonitor).map((config) => config.lease?.lengthMs ?? 0));
-  return worldTime(localMonitor, claimedUntilMs + Math.max(lease?.lengthMs ?? 0, shortestMs) / 5);
+  const shortestMs = Math.min(...configsOf(cluster, localMonitor).map((config) => config.lease.lengthMs));
+  return worldTime(localMonitor, claimedUntilMs + shortestMs / 5);
 }
 
 /** The longest lease that any monitor has promised. */
@@ -174,11 +160,7 @@ function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, no
 }
 
 /** A restarted voter is bound by any promise that it may have made earlier. A voter that is down cannot vote. */
-function checkCoverage(
-  cluster: Cluster,
-  { localMonitor, atMs, promises, electorates, longest }: Coverage,
-  excuse: Excuse | null = null,
-): void {
+function isCovered(cluster: Cluster, { localMonitor, atMs, promises, electorates, longest }: Coverage): boolean {
   const isHeld = (voter: MonitorId): boolean => {
     const host = cluster.hosts.get(voter);
     if (host === undefined) return false;
@@ -189,13 +171,9 @@ function checkCoverage(
     const owedMs = Math.max(longest.get(host.monitor) ?? 0, host.disk?.longestLeaseMs ?? 0) / host.clock.rate;
     return !isFree && (host.state === null || atMs <= host.startedAtMs + owedMs);
   };
-  const isCovered = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
+  const isEnough = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
   const known = electorates.get(localMonitor.monitor) ?? { now: electoratesOf(cluster, localMonitor.disk), before: [] };
-  if (known.now.some(isCovered) || known.before.some(isCovered)) return;
+  if (known.now.some(isEnough) || known.before.some(isEnough)) return true;
   // A local monitor with a slow or full disk acts on the latest group state that it has received.
-  if (electoratesOf(cluster, localMonitor.state?.record ?? localMonitor.disk).some(isCovered)) return;
-  if (excuse !== null) return cluster.excuse(excuse);
-  const held = [...cluster.hosts.keys()].filter(isHeld);
-  const text = `the server of ${localMonitor.monitor} accepts writes at ${Math.round(atMs)} ms, but only ${held.length} of ${cluster.hosts.size} voters have promised it a lease`;
-  throw new Violation('writes-under-lease', text);
+  return electoratesOf(cluster, localMonitor.state?.record ?? localMonitor.disk).some(isEnough);
 }

@@ -1,5 +1,6 @@
 // Checks `group-state-before-promotion`: a server is promoted only after a majority has the plan on disk. The current
-// master may have its role restored at any time.
+// master may have its role restored at any time. Also checks `local-action`: only a server's own monitor promotes or
+// unfences it.
 
 import type { Effect, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Observer, Cluster } from '../model/cluster.js';
@@ -16,6 +17,10 @@ export function watchPromotions(cluster: Cluster): Observer {
     onStored: (host, record) => {
       decisions.onStored?.(host, record);
       holders.add(host.monitor, record.groupState);
+    },
+    onAction: (server, { kind }, by) => {
+      if ((kind === 'promote' || kind === 'unfence') && by.n !== server.n)
+        throw new Violation('local-action', `${by.monitor} performs "${kind}" on ${server.id}`);
     },
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);

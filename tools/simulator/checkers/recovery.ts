@@ -43,8 +43,8 @@ export function baseTimeoutMs(cluster: Cluster): number {
   const [host] = cluster.hosts.values();
   if (host === undefined) return 0;
   const { downAfterMs, lease } = cluster.configOf(host.monitor);
-  const leaseMs = Math.max(lease?.lengthMs ?? 0, recordedLeaseMsOf(cluster));
-  return 6000 + 2 * downAfterMs + 2 * leaseMs + (lease?.unfenceableMs ?? 0);
+  const leaseMs = Math.max(lease.lengthMs, recordedLeaseMsOf(cluster));
+  return 6000 + 2 * downAfterMs + 2 * leaseMs;
 }
 
 /** Whether the master is responding, but cannot prove after a restart that it has its data, and has no successor. */

@@ -95,7 +95,7 @@ export function watchSuccessors(cluster: Cluster): Observer {
  */
 function isAbsent(cluster: Cluster, host: Host, heardAtMs: number): boolean {
   const { lease } = cluster.configOf(host.monitor);
-  return cluster.scheduler.now - heardAtMs > Math.max(STABLE_MS, 0.75 * (lease?.lengthMs ?? 0));
+  return cluster.scheduler.now - heardAtMs > Math.max(STABLE_MS, 0.75 * lease.lengthMs);
 }
 
 /** The leader's own high-water mark and those of its voters. */
@@ -213,9 +213,6 @@ function check(choice: Choice): void {
   }
   if (tenure === undefined) return;
   const held = commonOffset(tenure, { lineages: target.lineages, offset: target.position.offset });
-  // Without leases the target may have been a second master. Either choice then loses writes, so the larger stream
-  // wins.
-  const targetBytes = cluster.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of cluster.servers.values()) {
     const isPossible = other !== target && belongs(groupState, other.id) && isEligible(other, groupState.master);
 
@@ -225,7 +222,7 @@ function check(choice: Choice): void {
       checkDrain(choice, target, other);
       continue;
     }
-    const excuse = reach <= targetBytes ? 'best-successor/second-master' : whyPassedOver(choice, other);
+    const excuse = whyPassedOver(choice, other);
     if (excuse === null)
       throw new Violation('best-successor', `${host.monitor} chose ${target.id}, but ${other.id} has more writes`);
     cluster.excuse(excuse);
@@ -309,14 +306,12 @@ function isKnownReachable(
 
 /** Whether the leader hears from the server's local monitor, and that monitor from a majority. */
 function isGuarded({ cluster, host: leader, silenceMs }: Choice, server: ModelServer): boolean {
-  const { lease, actsFrom } = cluster.configOf(leader.monitor);
-  if (lease === null && actsFrom !== 'own-host') return true;
+  const { lease } = cluster.configOf(leader.monitor);
   const localMonitor = localMonitorOf(cluster, server);
   if (localMonitor === null || !isAwake(localMonitor) || !cluster.network.carries(localMonitor.n, leader.n))
     return false;
   // A link that has just become slow loses no messages, but delivers none for a while.
-  if (localMonitor !== leader && silenceMs(localMonitor.monitor) > Math.max(STABLE_MS, lease?.lengthMs ?? 0))
-    return false;
+  if (localMonitor !== leader && silenceMs(localMonitor.monitor) > Math.max(STABLE_MS, lease.lengthMs)) return false;
   const heard = [...cluster.hosts.values()].filter(
     (each) => isAwake(each) && cluster.network.carries(each.n, localMonitor.n),
   );

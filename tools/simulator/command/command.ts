@@ -53,7 +53,6 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--fixed-master', 'use two hosts with a fixed master')
     .option('--groups <count>', 'groups per monitor, on shared links (default: 1)')
     .option('--upgrades', 'install other builds and raise the feature level, without servers')
-    .addOption(new Option('--leases <enabled>', 'use leases and fencing').choices(['yes', 'no']))
     .addOption(new Option('--clocks <drift>', 'drift relative to the lease margin').choices(['within', 'beyond']))
     .addOption(new Option('--actions <scope>', 'which monitors can act on a server').choices(['any', 'local']))
     .addOption(new Option('--fence <method>', 'what stops a master whose monitor is dead').choices(FENCES))
@@ -119,20 +118,19 @@ function toScenario(flags: Flags): Simulation['scenario'] {
     hasTokens: flags.tokens === true,
     hasLargeData: flags.largeData === true,
     hasFixedMaster: flags.fixedMaster === true,
-    groups: parseInteger('--groups', flags.groups, [1, 10]) ?? 1,
+    groups: parseInteger('--groups', flags.groups, [1, 100]) ?? 1,
     hasUpgrades: flags.upgrades === true,
-    hasLeases: flags.leases !== 'no',
     hasLocalActions: flags.actions === 'local',
-    fence: flags.fence ?? 'none',
+    fence: flags.fence ?? 'guard',
     hasExcessiveDrift: flags.clocks === 'beyond',
   };
 }
 
 /** The given options that choose a kind of world with servers. */
 function kindArgs(flags: Flags): string[] {
-  const { arbiters, members, settings, sync, policies, tokens, groups, leases, actions, fence } = flags;
+  const { arbiters, members, settings, sync, policies, tokens, groups, actions, fence } = flags;
   return [
-    ...toArgs({ arbiters, members, settings, sync, policies, tokens, groups, leases, actions, fence }),
+    ...toArgs({ arbiters, members, settings, sync, policies, tokens, groups, actions, fence }),
     ...toArgs({ 'fixed-master': flags.fixedMaster, 'large-data': flags.largeData }),
   ];
 }
@@ -159,18 +157,9 @@ function rejectWith(option: string, [other]: readonly string[]): void {
 function findConflict(flags: Flags): string | null {
   const { arbiters, monitors = 7, servers = 0, members, sync, tokens, fence } = flags;
   if (arbiters === true && Number(servers) >= Number(monitors)) return '--arbiters needs more monitors than servers';
-  if (Number(flags.groups) > 1 && (fence ?? 'none') !== 'none') return '--groups and --fence cannot be used together';
+  if (Number(flags.groups) > 1 && (fence ?? 'guard') !== 'guard') return '--groups needs --fence guard';
   const [sized] = toArgs({ arbiters, members, groups: flags.groups, monitors: flags.monitors, servers: flags.servers });
   if (flags.fixedMaster === true && sized !== undefined) return `--fixed-master and ${sized} cannot be used together`;
-  const [leased] = toArgs({
-    members,
-    sync,
-    tokens,
-    'fixed-master': flags.fixedMaster,
-    'large-data': flags.largeData,
-    fence: fence === 'none' ? undefined : fence,
-  });
-  if (leased !== undefined && flags.leases === 'no') return `${leased} needs leases`;
   const [local] = toArgs({ sync, tokens });
   return local !== undefined && flags.actions === 'any' ? `${local} needs --actions local` : null;
 }

@@ -28,7 +28,7 @@ export interface InitialWorld {
 
 const HOSTS = [5, 6, 7] as const;
 
-const LEASE = { lengthMs: 500, marginMs: 100, unfenceableMs: 600 } as const;
+const LEASE = { lengthMs: 500, marginMs: 100 } as const;
 
 /** How long the group is healthy before it loses its master. */
 const HEALTHY_MS = 1000;
@@ -49,7 +49,6 @@ export function beginSmallWorld(
     servers: new Map(HOSTS.map((n) => [serverOf(n), newServer(n)] as const)),
     links: new Map(),
     cutOff: new Set(),
-    unfenceable: new Set(),
     facts: new Map(),
     left: { crashes: 0, losses: 0, delays: 0, untilMs: HEALTHY_MS },
     sabotage: rules,
@@ -82,7 +81,9 @@ function newMonitor(id: MonitorId): SmallMonitor {
 
 function newServer(n: (typeof HOSTS)[number]): SmallServer {
   const position = { lineage: 'h0', offset: 1000, ancestors: [] };
-  const common = { id: serverOf(n), isUp: true, isFenced: false, position };
+  // The previous run of its monitor has left the master's watchdog armed.
+  const closesAtMs = n === 5 ? LEASE.lengthMs - LEASE.marginMs : Number.POSITIVE_INFINITY;
+  const common = { id: serverOf(n), isUp: true, isFenced: false, closesAtMs, position };
   return n === 5 ? { ...common, role: 'master', master: null } : { ...common, role: 'replica', master: serverOf(5) };
 }
 

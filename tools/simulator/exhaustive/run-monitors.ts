@@ -9,6 +9,7 @@ import {
   step,
   takeEffects,
   tick,
+  watchdogCommand,
   type CoreConfig,
   type Effect,
   type Input,
@@ -16,6 +17,7 @@ import {
   type OutgoingEffect,
   type Performer,
   type ServerId,
+  type WatchdogCommand,
 } from '../../../sentinel/index.js';
 import { unpersistedPromise } from '../checkers/durability.js';
 import { Violation } from '../model/violation.js';
@@ -88,8 +90,18 @@ export function isOpen({ cutOff }: SmallWorld, a: MonitorId | ServerId, b: Monit
 /** Performs the effects of the latest step. */
 function flush(world: SmallWorld, monitor: SmallMonitor): void {
   if (monitor.state === null) return;
+  followWatchdog(world, watchdogCommand(monitor.state));
   pushEffects(monitor.pipeline, takeEffects(monitor.state), performerOf(world, monitor));
   storeWithoutPromise(world, monitor);
+}
+
+function followWatchdog(world: SmallWorld, command: WatchdogCommand | null): void {
+  const server = command === null ? undefined : world.servers.get(command.server);
+  if (command === null || server === undefined || command.kind === 'expire') return;
+  const closesAtMs = command.kind === 'renew' ? command.untilMs : Number.POSITIVE_INFINITY;
+  if (closesAtMs === server.closesAtMs) return;
+  world.servers.set(server.id, { ...server, closesAtMs });
+  checkWriters(world);
 }
 
 function performerOf(world: SmallWorld, monitor: SmallMonitor): Performer {
@@ -125,9 +137,6 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
       monitor.action = effect;
       return;
     case 'unfence':
-      if (hostOf(effect.server) === hostOf(monitor.id)) return act(world, monitor, effect);
-      monitor.action = effect;
-      return;
     case 'follow':
     case 'saveDivergedWrites':
     case 'hold':
@@ -153,7 +162,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
 }
 
 function send(world: SmallWorld, monitor: SmallMonitor, { to, message }: Extract<Effect, { kind: 'send' }>): void {
-  const lengthMs = monitor.state?.config.lease?.lengthMs ?? 0;
+  const lengthMs = monitor.state?.config.lease.lengthMs ?? 0;
   const promise = unpersistedPromise(message, { to, disk: monitor.disk, lengthMs });
   if (promise !== null) throw new Violation('persist-before-send', `${monitor.id}: ${message.kind} ${promise}`);
   const receiver = world.monitors.get(to);
@@ -186,11 +195,9 @@ function act(world: SmallWorld, monitor: SmallMonitor, action: SmallAction): voi
 
 const UNREACHED = { server: null, result: { isDone: false, reason: 'no answer' } } as const;
 
-function checkWriters({ servers, unfenceable }: SmallWorld): void {
-  const writers = [...servers.values()].filter(isWritable).map(({ id }) => id);
-  const fenceable = writers.filter((id) => !unfenceable.has(hostOf(id)));
-  if (fenceable.length > 1)
-    throw new Violation('one-writer', `${writers.join(' and ')} accept writes at the same time`);
+function checkWriters({ servers, now }: SmallWorld): void {
+  const writers = [...servers.values()].flatMap((server) => (isWritable(server, now) ? server.id : []));
+  if (writers.length > 1) throw new Violation('one-writer', `${writers.join(' and ')} accept writes at the same time`);
 }
 
 /** A majority of the disks must have the same plan. The leader's need not be among them. */

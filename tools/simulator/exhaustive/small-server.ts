@@ -15,6 +15,8 @@ export interface SmallServer {
   readonly role: 'master' | 'replica';
   readonly master: ServerId | null;
   readonly isFenced: boolean;
+  /** When its watchdog stops it; infinite while that is disarmed. */
+  readonly closesAtMs: number;
   readonly position: Position;
 }
 
@@ -24,8 +26,8 @@ export type SmallAction = Extract<
 >;
 
 /** Whether a client's write would be acknowledged. */
-export function isWritable(server: SmallServer): boolean {
-  return server.isUp && server.role === 'master' && !server.isFenced;
+export function isWritable(server: SmallServer, now: number): boolean {
+  return server.isUp && server.role === 'master' && !server.isFenced && now < server.closesAtMs;
 }
 
 /** The answer to a probe. */
@@ -50,7 +52,7 @@ export function execute(server: SmallServer, action: SmallAction): { server: Sma
 function after(server: SmallServer, action: SmallAction): SmallServer {
   switch (action.kind) {
     case 'promote':
-      return server.role === 'master' ? server : promoted(server, action.unfences);
+      return server.role === 'master' ? server : promoted(server);
     case 'follow':
       return { ...server, role: 'replica', master: action.master };
     case 'fence':
@@ -64,8 +66,8 @@ function after(server: SmallServer, action: SmallAction): SmallServer {
   }
 }
 
-function promoted(server: SmallServer, unfences: boolean): SmallServer {
+function promoted(server: SmallServer): SmallServer {
   const { lineage, offset } = server.position;
   const position = { lineage: `${lineage}/${server.id}`, offset, ancestors: [{ lineage, forkOffset: offset }] };
-  return { ...server, role: 'master', master: null, isFenced: !unfences, position };
+  return { ...server, role: 'master', master: null, isFenced: true, position };
 }

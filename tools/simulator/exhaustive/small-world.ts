@@ -12,8 +12,6 @@ export interface SmallWorld {
   /** The messages in flight in each direction, oldest first. */
   readonly links: Map<string, Envelope[]>;
   readonly cutOff: ReadonlySet<string>;
-  /** Hosts whose monitor has crashed, so that their server cannot be fenced in time. */
-  unfenceable: ReadonlySet<string>;
   facts: Facts;
   left: FaultBudget;
   readonly sabotage: ReadonlySet<BreakableRule>;
@@ -43,7 +41,7 @@ export interface SmallMonitor {
   pipeline: Pipeline;
   /** The servers being probed. They respond when time passes. */
   probes: ServerId[];
-  /** A pending promotion, or a pending unfence of another host's server. */
+  /** A pending promotion. */
   action: SmallAction | null;
 }
 

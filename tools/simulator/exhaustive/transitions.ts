@@ -1,6 +1,6 @@
 // Enumerates what can happen next in a small world: deliveries, disk writes, actions, crashes and the passing of time.
 
-import { hostOf, newPipeline, type CoreConfig, type MonitorId } from '../../../sentinel/index.js';
+import { newPipeline, type CoreConfig, type MonitorId } from '../../../sentinel/index.js';
 import { withRecord } from './facts.js';
 import { endAction, endWriting, feed, isOpen, passTime, start } from './run-monitors.js';
 import { copyWorld, type Envelope, type FaultBudget, type SmallMonitor, type SmallWorld } from './small-world.js';
@@ -102,7 +102,6 @@ function crash(world: SmallWorld, id: MonitorId, isWritten: boolean): void {
     monitor.disk = writing;
     world.facts = withRecord(world.facts, id, writing);
   }
-  world.unfenceable = new Set([...world.unfenceable, hostOf(id)]);
   Object.assign(monitor, { state: null, pipeline: newPipeline(), probes: [], action: null });
   for (const other of world.monitors.values()) {
     if (other.id === id) continue;

@@ -15,6 +15,13 @@ import type { Answer } from '../../../src/texts/refusals.js';
  */
 export type BreakableRule = Rule | 'persist-before-send';
 
+/**
+ * What stops a master at the end of its lease, whatever its monitor does. `filter`: the packet filter, which also closes
+ * the port of every server that starts. `guard`: the guard process, beside servers that start fenced. `bypassed`:
+ * nothing, as for clients on a Unix socket.
+ */
+export type Watchdog = 'filter' | 'guard' | 'bypassed';
+
 export interface Cluster {
   readonly seed: number;
   readonly scheduler: Scheduler;
@@ -24,7 +31,7 @@ export interface Cluster {
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
   readonly answers: Map<string, Answer>;
   readonly sabotage: ReadonlySet<BreakableRule>;
-  readonly hasWatchdog: boolean;
+  readonly watchdog: Watchdog;
   readonly observers: Observers;
   configOf(self: MonitorId): CoreConfig;
   /** False if the monitor crashes before this effect. */

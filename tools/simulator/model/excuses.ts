@@ -2,15 +2,9 @@
 
 /** Each is named `rule/reason`, and is explained in docs/internals/simulator.md. */
 export const EXCUSES = [
-  'one-writer/leases-off',
-  'one-writer/host-removed',
-  'one-writer/cut-off-without-local-monitor',
-  'one-writer/just-returned',
-  'one-writer/has-enough-replicas',
-  'writes-under-lease/local-monitor-absent',
-  'writes-under-lease/local-monitor-just-started',
-  'writes-under-lease/local-monitor-without-group-state',
-  'writes-under-lease/unfenced-by-leader',
+  'one-writer/forced-takeover',
+  'writes-under-lease/forced-takeover',
+  'writes-under-lease/watchdog-bypassed',
   'epochs/state-lost',
   'votes/state-lost',
   'group-state/state-lost',
@@ -21,7 +15,6 @@ export const EXCUSES = [
   'best-successor/local-monitor-absent',
   'best-successor/not-known-yet',
   'best-successor/other-lineage',
-  'best-successor/second-master',
   'best-successor/awaits-rejoin',
   'needless-failover/after-switchover',
   'needless-failover/looks-empty',

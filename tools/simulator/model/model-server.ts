@@ -60,6 +60,8 @@ export class ModelServer {
   reportsAncestor = true;
   /** It is configured to refuse writes after starting, until it is unfenced. */
   startsFenced = false;
+  /** The packet filter keeps all but its monitor from a new process. */
+  startsBlocked = false;
   /** Whether it serves full syncs; null if it cannot withhold them. It withholds them whenever its role or process changes. */
   servesFullSync: boolean | null = null;
   /** It is a replica whose master withholds the full sync that it needs. */
@@ -86,6 +88,8 @@ export class ModelServer {
   detachedInEpoch: number | null = null;
   /** When the watchdog blocks all traffic except its local monitor's; infinite while the watchdog is disarmed. */
   passesUntilMs = Number.POSITIVE_INFINITY;
+  /** When the guard process stops it; infinite while that watchdog is disarmed. */
+  guardedUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
   #lineages: Segments = [{ lineage: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineages, 0);
@@ -203,6 +207,7 @@ export class ModelServer {
     this.#busyUntilMs = 0;
     this.#heldUntilMs = 0;
     this.isFenced = this.startsFenced;
+    this.isBlocked ||= this.startsBlocked;
     this.servesFullSync &&= false;
     this.#pastBarrier.clear();
     if (this.snapshotOffset !== null) this.revertTo(this.snapshotOffset);
@@ -253,15 +258,15 @@ export class ModelServer {
     this.hasSynced = this.role === 'master';
   }
 
-  promote({ unfences, isReturn }: Pick<Extract<Effect, { kind: 'promote' }>, 'unfences' | 'isReturn'>): ActionResult {
+  promote({ isReturn } = { isReturn: false }): ActionResult {
     if (this.failsToPromote) return { isDone: false, reason: 'ERR cannot be promoted' };
     if (this.role === 'replica') {
-      this.isFenced = !unfences;
+      this.isFenced = true;
       this.servesFullSync &&= false;
       this.#promotions += 1;
       this.#beginLineage(`${this.id}/${this.#promotions}`);
       this.#becomeMaster();
-    } else if (!isReturn) this.isFenced = !unfences;
+    } else if (!isReturn) this.isFenced = true;
     return this.#done();
   }
 
@@ -293,7 +298,7 @@ export class ModelServer {
   /** A Redis replica without a link serves no copy, so it is made a fenced master first. */
   prepareCopy(): ActionResult {
     const isDetached = this.servesFullSync !== null && this.role === 'replica' && !this.isLinked;
-    return isDetached ? this.promote({ unfences: false, isReturn: false }) : this.fence(true);
+    return isDetached ? this.promote() : this.fence(true);
   }
 
   /** Copies a stream that extends its own. */
@@ -446,7 +451,7 @@ export type ModelAction = Extract<
 
 /** The part of an action that reaches the server. */
 export type ServerCommand =
-  | { readonly kind: 'promote'; readonly unfences: boolean; readonly isReturn: boolean }
+  | { readonly kind: 'promote'; readonly isReturn: boolean }
   | { readonly kind: 'follow'; readonly master: ServerId }
   | { readonly kind: 'hold'; readonly timeoutMs: number }
   | { readonly kind: 'saveDivergedWrites' | 'resume' | 'fence' | 'unfence' };

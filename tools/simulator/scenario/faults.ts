@@ -3,6 +3,7 @@
 import {
   epoch as epochOf,
   inspect,
+  isReadyToStop,
   levelsIn,
   supportsLevel,
   type Change,
@@ -181,6 +182,7 @@ export function repair(world: World): void {
     keepBusy(host, 0, world.now);
     world.processes.endBacklog(host);
     world.processes.wake(host);
+    if (host.state?.disarm.isStopping === true) world.processes.kill(host);
     world.processes.start(host);
   }
   world.heal();
@@ -234,8 +236,11 @@ export type OperatorAction =
   | { readonly kind: 'setClock'; readonly n: number; readonly ms: number }
   /** Installs a package with these feature levels, which restarts the monitor. */
   | ({ readonly kind: 'install'; readonly n: number } & Levels)
+  /** Forces the promotion of the server on host `m`. */
+  | { readonly kind: 'force'; readonly n: number; readonly m: number }
   | { readonly kind: 'requestLevel'; readonly n: number; readonly level: number }
-  | { readonly kind: 'drain' | 'undrain'; readonly n: number };
+  /** `stopMonitor` is a clean stop, which waits briefly until the core is ready. */
+  | { readonly kind: 'drain' | 'undrain' | 'stopMonitor'; readonly n: number };
 
 /** The operator rejoins a failed master by moving it to the end of the order. */
 export function rejoinFailed(world: World): void {
@@ -422,13 +427,17 @@ function describe(fault: Fault): string {
 }
 
 function isOperatorAction(fault: Fault): fault is OperatorAction {
-  return ['pauseFailovers', 'setClock', 'install', 'requestLevel', 'drain', 'undrain'].includes(fault.kind);
+  return ['pauseFailovers', 'setClock', 'install', 'requestLevel', 'drain', 'undrain', 'stopMonitor', 'force'].includes(
+    fault.kind,
+  );
 }
 
 /** `id` identifies the request, if the action makes one. */
 function operate(world: World, action: OperatorAction, id: string): void {
   const host = world.host(action.n);
   if (action.kind === 'install') return install(world, action.n, { oldest: action.oldest, newest: action.newest });
+  if (action.kind === 'stopMonitor') return stopMonitor(world, action.n);
+  if (action.kind === 'force') return world.request(action.n, id, { kind: 'force', server: world.server(action.m).id });
   if (action.kind === 'requestLevel') {
     const revision = (host.state?.record.groupState?.configuration?.revision ?? 0) + 1;
     return world.request(action.n, id, {
@@ -447,6 +456,21 @@ function operate(world: World, action: OperatorAction, id: string): void {
   }
   host.drainedSinceMs = action.kind === 'drain' ? (host.drainedSinceMs ?? world.now) : null;
   world.feed(action.n, { kind: 'drained', isDrained: action.kind === 'drain' });
+}
+
+const STOP = { timeoutMs: 1000, everyMs: 20 };
+
+function stopMonitor(world: World, n: number): void {
+  const host = world.host(n);
+  const { incarnation } = host;
+  const untilMs = world.now + STOP.timeoutMs;
+  const poll = (): void => {
+    if (host.state === null || host.incarnation !== incarnation) return;
+    if (isReadyToStop(host.state) || world.now >= untilMs) return world.kill(n);
+    world.scheduler.later(STOP.everyMs, poll);
+  };
+  world.feed(n, { kind: 'stopping' });
+  poll();
 }
 
 /** A build that lacks a level on the disk refuses to start, and the operator returns to the previous one. */

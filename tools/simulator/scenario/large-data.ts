@@ -22,8 +22,8 @@ interface Stage {
 /** Adds one chain of faults, which hits a healthy group before all others. */
 export function withLargeData<T extends BaseScenario>(scenario: T): T {
   const { seed, monitors, servers, settings, faults } = scenario;
-  const { lease = null, downAfterMs = 1000, rebootAfterMs = 0 } = settings;
-  if (lease === null || servers < 2) return scenario;
+  const { lease, downAfterMs = 1000, rebootAfterMs = 0 } = settings;
+  if (lease === undefined || servers < 2) return scenario;
   const size: GroupSize = { monitors, servers, lengthMs: lease.lengthMs, downAfterMs };
   const random = new SeededRandom(seed + SALT);
   const [master = 5, ...replicas] = serversOf(size);

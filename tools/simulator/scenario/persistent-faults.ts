@@ -176,7 +176,7 @@ function failoverTimeoutMs(
   { diskMs, diskJitterMs, delayMs, jitterMs, lossPerMille }: Conditions,
 ): number {
   const configs = [...world.hosts.keys()].map((monitor) => world.configOf(monitor));
-  const slowestMs = Math.max(...configs.map(({ downAfterMs, lease }) => 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0)));
+  const slowestMs = Math.max(...configs.map(({ downAfterMs, lease }) => 2 * downAfterMs + 2 * lease.lengthMs));
   return 2500 + slowestMs + 5 * (diskMs + diskJitterMs) + 25 * (delayMs + jitterMs) + 20 * lossPerMille;
 }
 

@@ -3,6 +3,7 @@
 import type { CoreConfig } from '../../../sentinel/index.js';
 import { SeededRandom } from '../model/seeded-random.js';
 import { drawFaults, type PlannedFault } from './random-faults.js';
+import type { Watchdog } from '../model/cluster.js';
 import type { Clock } from '../model/host.js';
 import {
   withLocalActions,
@@ -29,7 +30,6 @@ export interface ScenarioOptions {
   readonly servers: number | null;
   /** Some hosts have a monitor and no server. */
   readonly hasArbiters: boolean;
-  readonly hasLeases: boolean;
   /** Hosts are added and removed. */
   readonly hasMemberChanges?: boolean;
   /** The timeouts, the quorum and the numbers of replicas change, host by host. */
@@ -48,9 +48,9 @@ export interface ScenarioOptions {
   readonly hasLargeData?: boolean;
   /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
   readonly hasUpgrades?: boolean;
-  /** How many groups each monitor runs. Default: one. More exclude `fence`. */
+  /** How many groups each monitor runs. Default: one. More need the fence `guard`. */
   readonly groups?: number;
-  /** What stops a master whose monitor is dead; requires leases. Default: only its replica rule. */
+  /** What stops a master whose monitor is dead. Default: `guard`. */
   readonly fence?: Fence;
   /** Clock drift may exceed the lease margin. */
   readonly hasExcessiveDrift: boolean;
@@ -65,11 +65,10 @@ export interface Scenario {
   /** How many hosts are members initially. Default: all. */
   readonly members?: number;
   readonly settings: Partial<CoreConfig>;
-  readonly hasWatchdog?: boolean;
+  readonly watchdog?: Watchdog;
   /** Per-host overrides of `settings`, in host order. */
   readonly hostSettings: readonly Partial<CoreConfig>[];
-  /** Null without leases. */
-  readonly replicaRule: ReplicaRule | null;
+  readonly replicaRule: ReplicaRule;
   /** The delay of each server's replication stream, in host order. */
   readonly streamMs: readonly number[];
   /** Whether restarted servers still report their ancestor. */
@@ -100,7 +99,7 @@ const EXCESSIVE_DRIFT = 0.3;
 const KINDS: readonly Partial<ScenarioOptions>[] = [
   {},
   { hasMemberChanges: true },
-  { hasLeases: false },
+  { fence: 'off' },
   {},
   { hasLocalActions: true },
   { hasMemberChanges: true },
@@ -115,17 +114,17 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasTokens: true },
 ];
 
-/** Each kind of world cycles through these. The watchdog is the default on real hosts. */
-const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power'];
+/** Each kind of world cycles through these. The packet filter is the default on real hosts. */
+const MIXED_FENCES: readonly Fence[] = ['filter', 'guard', 'filter', 'power'];
 
-/** Once in each cycle, an upgrade takes the place of a plain world with a watchdog. */
+/** Once in each cycle, an upgrade takes the place of a plain world with the packet filter. */
 const UPGRADE_TURN = 3;
 
 /** So do these, of plain worlds with other fences. */
 const OTHER_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
   15: { groups: 3 },
   18: { hasFixedMaster: true },
-  30: { hasLargeData: true, fence: 'watchdog' },
+  30: { hasLargeData: true, fence: 'filter' },
   33: { groups: 2, hasMemberChanges: true },
   48: { groups: 2, hasSettingsChanges: true },
 };
@@ -152,7 +151,7 @@ function drawGroup(seed: number, options: ScenarioOptions): Scenario {
   let scenario = drawPlain(seed, { ...options, hasLocalActions: hasLocalActions || isSynchronous || hasTokens });
   if (isSynchronous) scenario = withSynchronousCommits(scenario);
   if (hasTokens) scenario = withTokens(scenario);
-  scenario = withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
+  scenario = withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'guard');
   if (options.hasLargeData === true) scenario = withLargeData(scenario);
   return options.hasSettingsChanges === true ? withSettingsChanges(scenario) : scenario;
 }
@@ -160,8 +159,8 @@ function drawGroup(seed: number, options: ScenarioOptions): Scenario {
 function mixedOptions(seed: number): Partial<ScenarioOptions> {
   const turn = seed % (KINDS.length * MIXED_FENCES.length);
   if (turn === UPGRADE_TURN) return { hasUpgrades: true };
-  const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
-  return OTHER_TURNS[turn] ?? { ...KINDS[seed % KINDS.length], fence };
+  const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'guard';
+  return OTHER_TURNS[turn] ?? { fence, ...KINDS[seed % KINDS.length] };
 }
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {
@@ -185,9 +184,9 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
   const servers = Math.min(monitors, options.servers ?? drawServers(random, monitors, options.hasArbiters));
   const { downAfterMs, rebootAfterMs, lengthMs, replicaTimeoutMs } = drawTimeouts(random, seed);
   const marginMs = Math.max(100, lengthMs / 10);
-  const lease = options.hasLeases ? { lengthMs, marginMs, unfenceableMs: replicaTimeoutMs + 500 } : null;
+  const lease = { lengthMs, marginMs };
   const majority = Math.floor(monitors / 2) + 1;
-  const minHealthyReplicas = lease === null || servers < 3 ? 0 : Math.floor(servers / 2);
+  const minHealthyReplicas = servers < 3 ? 0 : Math.floor(servers / 2);
   const size = { monitors, servers, lengthMs, downAfterMs };
   return {
     seed,
@@ -197,13 +196,13 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
       downAfterMs,
       rebootAfterMs,
       lease,
-      hasVirtualAddress: lease !== null,
+      hasVirtualAddress: true,
       quorum: random.chance(300) ? random.between(1, majority) : majority,
       maxLagBytes: random.pick([0, 500, 2000]),
-      minHealthyReplicas: lease === null ? 0 : null,
+      minHealthyReplicas: null,
     },
     hostSettings: drawHostSettings(random, { monitors, downAfterMs, lease }),
-    replicaRule: lease === null ? null : { minReplicas: minHealthyReplicas, withinMs: replicaTimeoutMs },
+    replicaRule: { minReplicas: minHealthyReplicas, withinMs: replicaTimeoutMs },
     streamMs: Array.from({ length: servers }, () => random.pick([0, 0, 2, 20])),
     reportsAncestor: random.chance(300),
     clocks: drawClocks(random, monitors, options.hasExcessiveDrift),
@@ -254,9 +253,9 @@ function drawHostSettings(
   return Array.from({ length: monitors }, () => {
     if (!random.chance(400)) return {};
     const factor = random.pick([0.5, 2]);
-    const lengthMs = Math.max(500, (lease?.lengthMs ?? 0) * factor);
+    const lengthMs = Math.max(500, lease.lengthMs * factor);
     const marginMs = Math.max(100, lengthMs / 10);
-    return { downAfterMs: downAfterMs * factor, lease: lease === null ? null : { ...lease, lengthMs, marginMs } };
+    return { downAfterMs: downAfterMs * factor, lease: { lengthMs, marginMs } };
   });
 }
 

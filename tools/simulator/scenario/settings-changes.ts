@@ -75,8 +75,8 @@ function anyChange(draw: Draw): Settings {
   const { random, scenario, size } = draw;
   const isFixed = scenario.members === undefined;
   const changes: Settings[] = [
-    leaseOf(draw, random.pick(LEASES_MS)),
-    leaseOf(draw, random.pick(LEASES_MS)),
+    leaseOf(random.pick(LEASES_MS)),
+    leaseOf(random.pick(LEASES_MS)),
     { downAfterMs: random.pick(DOWN_AFTERS_MS) },
     { quorum: random.pick([null, isFixed ? random.between(1, size.monitors) : 1]) },
     { minHealthyReplicas: random.pick([null, isFixed ? random.roll(size.servers) : 0]) },
@@ -89,9 +89,8 @@ function anyAcknowledgements({ random, size }: Draw): Settings {
   return { acknowledgements: random.roll(Math.min(3, size.servers)) };
 }
 
-function leaseOf({ scenario: { settings } }: Draw, lengthMs: number): Settings {
-  const { lease = null } = settings;
-  return { lease: lease && { ...lease, lengthMs, marginMs: Math.max(100, lengthMs / 10) } };
+function leaseOf(lengthMs: number): Settings {
+  return { lease: { lengthMs, marginMs: Math.max(100, lengthMs / 10) } };
 }
 
 /** Some hosts get a much longer lease, and perhaps a short one again. The master is cut off, and the voters restart. */
@@ -101,8 +100,8 @@ function changeLeaseAndCut(draw: Draw): readonly PlannedFault[] {
   return [
     ...stabilize(size, 1500),
     planned({ kind: 'slowDisks', ms: random.pick([1, 100, 400]), jitterMs: 0 }),
-    ...reachSome(draw, leaseOf(draw, longMs), random.roll(2000)),
-    ...(random.chance(500) ? reachSome(draw, leaseOf(draw, 500), random.roll(2000)) : []),
+    ...reachSome(draw, leaseOf(longMs), random.roll(2000)),
+    ...(random.chance(500) ? reachSome(draw, leaseOf(500), random.roll(2000)) : []),
     planned({ kind: 'isolateMaster' }, longMs + size.downAfterMs + 1000),
     planned({ kind: 'slowDisks', ms: 1, jitterMs: 0 }),
   ];

@@ -26,7 +26,14 @@ interface Roles {
 function targetRoles(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const order = random.shuffle(serversOf(size));
   const [master = 5, successor = master, third = successor] = order;
-  const chains = [cutUnfenceable, reorderAfterSlowLinks, delayLeader, forgetFailover, returnAfterVote, closeSlowMaster];
+  const chains = [
+    cutWithoutMonitor,
+    reorderAfterSlowLinks,
+    delayLeader,
+    forgetFailover,
+    returnAfterVote,
+    closeSlowMaster,
+  ];
   return [
     ...stabilize(size, random.between(1000, 3000)),
     { fault: { kind: 'order', n: master, order }, thenMs: 1000 },
@@ -70,7 +77,7 @@ function isolateMaster(random: SeededRandom, size: GroupSize): readonly PlannedF
 }
 
 /** The master's local monitor dies. Once the others have noticed, its host is cut off. */
-function cutUnfenceable(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
+function cutWithoutMonitor(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'killMonitor', n }, thenMs: size.lengthMs + random.between(1500, 2500) },
     { fault: { kind: 'cut', n }, thenMs: size.downAfterMs + 1000 },

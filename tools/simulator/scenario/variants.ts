@@ -2,6 +2,7 @@
 // variant draws from the seed plus its own salt, so it leaves the other draws unchanged.
 
 import type { CoreConfig } from '../../../sentinel/index.js';
+import type { Watchdog } from '../model/cluster.js';
 import { SeededRandom } from '../model/seeded-random.js';
 import { stabilize, serversOf, type GroupSize, type PlannedFault } from './random-faults.js';
 import { losesTwoMonitors, type PersistentFault } from './persistent-faults.js';
@@ -37,8 +38,7 @@ const RESTORE_LEASES = 3;
 export function withOldState({ seed, monitors, servers, settings, faults }: BaseScenario): readonly PlannedFault[] {
   const random = new SeededRandom(seed + OLD_STATE_SALT);
   const { downAfterMs = 1000, lease } = settings;
-  // Without leases there is no wait after a restart, so a monitor may act before it learns that its file is stale.
-  if (servers < 2 || lease === null || !random.chance(100)) return faults;
+  if (servers < 2 || !random.chance(100)) return faults;
   const size = { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
   const n = 5 + random.roll(monitors);
   return [{ fault: { kind: 'backUpDisk', n }, thenMs: 0 }, ...faults, ...returnWithOldState(random, size, n)];
@@ -159,14 +159,13 @@ export function withSynchronousCommits<T extends BaseScenario>(scenario: T): T {
   const { seed, servers, members, settings, persistentFault } = scenario;
   const random = new SeededRandom(seed + SYNC_SALT);
   const drawn = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
-  // With one acknowledgement, two unfenceable servers could keep committing, so no failover would be safe.
+  // With one acknowledgement, too few witnesses could be detached, so no failover would be safe.
   const acknowledgements = persistentFault !== null && losesTwoMonitors(persistentFault) ? 2 : drawn;
   const size = sizeOf(scenario);
   const setup = {
     size,
     acknowledgements,
     order: random.shuffle(serversOf(size)),
-    unfenceableMs: settings.lease?.unfenceableMs ?? 0,
   };
   const chain = members === undefined ? commitUnseen : removeAcknowledger;
   return {
@@ -189,18 +188,17 @@ interface SyncSetup {
   readonly acknowledgements: number;
   /** The hosts that have a server. The first one becomes the master. */
   readonly order: readonly number[];
-  readonly unfenceableMs: number;
 }
 
 /** The master's local monitor dies and no probe reaches the master, but its replicas keep acknowledging commits. */
-function commitUnseen(random: SeededRandom, { size, order, unfenceableMs }: SyncSetup): readonly PlannedFault[] {
+function commitUnseen(random: SeededRandom, { size, order }: SyncSetup): readonly PlannedFault[] {
   const [n = 5] = order;
   return [
     ...stabilize(size, random.between(1000, 3000)),
     { fault: { kind: 'order', n, order }, thenMs: 1000 },
     { fault: { kind: 'slowDisks', ms: random.pick([1, 20, 100]), jitterMs: 0 }, thenMs: 0 },
     { fault: { kind: 'killMonitor', n }, thenMs: random.roll(2 * size.lengthMs) },
-    { fault: { kind: 'refuseConnections', n }, thenMs: size.downAfterMs + unfenceableMs + random.roll(2000) },
+    { fault: { kind: 'refuseConnections', n }, thenMs: size.downAfterMs + size.lengthMs + random.roll(2000) },
   ];
 }
 
@@ -263,6 +261,7 @@ export function withPolicies<T extends BaseScenario>(scenario: T): T {
         : [{ fault: { kind: 'drain', n: m }, thenMs: 2000 } as const]),
       { fault: { kind: 'killServer', n }, thenMs: confirmDelayMs + random.roll(2000) },
       { fault: { kind: 'restartServer', n }, thenMs: random.roll(2000) },
+      ...(random.chance(500) ? stopInPause(random, size) : []),
       ...scenario.faults.flatMap((fault) => [...actions(), fault]),
       ...undrains,
       // The last pause must expire on its own.
@@ -334,9 +333,25 @@ function anyOperatorAction(random: SeededRandom, { monitors }: GroupSize): Opera
   return random.pick<OperatorAction>([
     { kind: 'pauseFailovers', n, ms: random.pick([0, 1000, MAX_PAUSE_MS]) },
     { kind: 'setClock', n, ms: random.pick([0, 1, 2]) * HOUR_MS },
+    { kind: 'stopMonitor', n },
     { kind: 'drain', n },
     { kind: 'undrain', n },
   ]);
+}
+
+/** During a pause the master's monitor is stopped. Its host is cut off, and the pause ends. */
+function stopInPause(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
+  const order = random.shuffle(serversOf(size));
+  const [n = 5, m = n] = order;
+  return [
+    ...stabilize(size, size.lengthMs + 1000),
+    { fault: { kind: 'order', n, order }, thenMs: 1000 },
+    { fault: { kind: 'pauseFailovers', n, ms: MAX_PAUSE_MS }, thenMs: 200 },
+    { fault: { kind: 'slowLink', n, m, ms: random.pick([0, 0, 500]) }, thenMs: 0 },
+    { fault: { kind: 'stopMonitor', n }, thenMs: random.roll(random.pick([5, 1500])) },
+    { fault: { kind: 'cut', n }, thenMs: 0 },
+    { fault: { kind: 'pauseFailovers', n: m, ms: 0 }, thenMs: MAX_PAUSE_MS + size.downAfterMs + size.lengthMs },
+  ];
 }
 
 /** Pauses failovers, and then moves one host's clock forward. */
@@ -347,25 +362,28 @@ function pauseAndSetClock(random: SeededRandom, { monitors }: GroupSize, n: numb
   ];
 }
 
-export const FENCES = ['none', 'watchdog', 'power'] as const;
+/** A watchdog; power fencing, where clients bypass the watchdog; or nothing, because the watchdog is switched off. */
+export const FENCES = ['filter', 'guard', 'power', 'off'] as const;
 export type Fence = (typeof FENCES)[number];
 
 const FENCE_SALT = 49_979_693;
 
-/** Adds a fence, and starts with the fault that needs one: the master loses both its monitor and its network. */
-export function withFence<T extends BaseScenario>(scenario: T, fence: Fence): T & { readonly hasWatchdog?: boolean } {
-  if (fence === 'none' || scenario.settings.lease === null) return scenario;
+/** Adds a fence. Most worlds start with the fault that needs one: the master loses both its monitor and its network. */
+export function withFence<T extends BaseScenario>(scenario: T, fence: Fence): T & { readonly watchdog: Watchdog } {
   const random = new SeededRandom(scenario.seed + FENCE_SALT);
   const size = sizeOf(scenario);
-  const [n = 5] = serversOf(size);
-  const faults: readonly PlannedFault[] = [
+  const [n = 5, successor = n] = serversOf(size);
+  const force: PlannedFault = { fault: { kind: 'force', n: successor, m: successor }, thenMs: 1000 };
+  const chain: readonly PlannedFault[] = [
     ...stabilize(size, 2000),
     { fault: { kind: random.pick(['killMonitor', 'pauseMonitor'] as const), n }, thenMs: random.roll(size.lengthMs) },
     { fault: { kind: 'cut', n }, thenMs: size.downAfterMs + size.lengthMs + random.roll(2000) },
+    ...(fence === 'off' && random.chance(500) ? [force] : []),
     ...stabilize(size, 2000),
-    ...scenario.faults,
   ];
-  if (fence === 'watchdog') return { ...scenario, faults, hasWatchdog: true };
-  // The timeouts under persistent faults leave no time for power fencing.
-  return { ...scenario, faults, settings: { ...scenario.settings, hasPowerFence: true }, persistentFault: null };
+  const faults = fence === 'guard' && random.chance(500) ? scenario.faults : [...chain, ...scenario.faults];
+  if (fence === 'filter' || fence === 'guard') return { ...scenario, faults, watchdog: fence };
+  const settings = { ...scenario.settings, ...(fence === 'power' ? { hasPowerFence: true } : { isWatchdogOff: true }) };
+  // The timeouts under persistent faults leave no time for power fencing, or for an operator.
+  return { ...scenario, faults, settings, watchdog: fence === 'power' ? 'bypassed' : 'guard', persistentFault: null };
 }

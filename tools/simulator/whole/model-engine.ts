@@ -63,10 +63,9 @@ function attach(id: ServerId, limits: Limits, host: Host): EngineServer {
   return {
     server: id,
     ...probesOf(connection, host),
-    promote: ({ timeoutMs, unfences, isReturn = false }) =>
-      act(timeoutMs, (server) => perform(unfences ? limit(server) : server, { kind: 'promote', unfences, isReturn })),
-    prepareSource: (timeoutMs) => send(timeoutMs, { kind: 'promote', unfences: false, isReturn: true }),
-    leave: (timeoutMs) => send(timeoutMs, { kind: 'promote', unfences: false, isReturn: false }),
+    promote: ({ timeoutMs, isReturn = false }) => send(timeoutMs, { kind: 'promote', isReturn }),
+    prepareSource: (timeoutMs) => send(timeoutMs, { kind: 'promote', isReturn: true }),
+    leave: (timeoutMs) => send(timeoutMs, { kind: 'promote', isReturn: false }),
     fence: ({ timeoutMs }) =>
       connection.request(
         timeoutMs,

@@ -29,8 +29,9 @@ export class Servers {
   start(n: number, { port, follows }: { readonly port?: number; readonly follows?: ModelServer } = {}): ModelServer {
     const server = new ModelServer(n, port);
     server.now = this.#medium.clock.nowMs();
-    if (follows === undefined) server.promote({ unfences: true, isReturn: false });
+    if (follows === undefined) server.promote();
     else server.follow(follows.id);
+    server.fence(false);
     server.lose();
     server.servesFullSync = true;
     this.#servers.set(server.id, server);

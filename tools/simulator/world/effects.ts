@@ -124,7 +124,7 @@ function fetchWrites(
 ): Position | null {
   const responds = ({ isUp, isHung, n }: ModelServer): boolean => isUp && !isHung && cluster.network.reaches(host.n, n);
   if (!responds(source)) return null;
-  if (cluster.configOf(host.monitor).actsFrom !== 'own-host') source.promote({ unfences: false, isReturn: true });
+  if (cluster.configOf(host.monitor).actsFrom !== 'own-host') source.promote({ isReturn: true });
   const { offset } = successor.position;
   const isBehind = offset < source.position.offset && commonOffset(successor.stream, source.stream) === offset;
   if (responds(successor) && isBehind) {
@@ -232,11 +232,11 @@ function apply(host: Host, server: ModelServer, action: ModelAction, cluster: Cl
   if (host.n !== server.n && cluster.configOf(host.monitor).actsFrom === 'own-host') return NOT_LOCAL;
   const { replicaRule } = server;
   if (action.kind === 'unfence' && replicaRule !== null && host.state !== null) {
-    const waived = cluster.hasWatchdog ? waivedReplicas(host.state) : 0;
+    const waived = cluster.watchdog === 'filter' ? waivedReplicas(host.state) : 0;
     server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) - waived };
   }
   if (action.kind === 'promote' && host.state !== null) prepareSuccessor(server, host.state);
-  if (action.kind === 'unfence' && host.n === server.n) server.isBlocked = false;
+  if (action.kind === 'unfence') server.isBlocked = false;
   const result = perform(server, action);
   cluster.observers.onAction(server, action, host);
   return result;

@@ -32,7 +32,7 @@ import {
   type State,
 } from '../../../sentinel/index.js';
 import { moveVirtualAddress, act, hostOfMonitor, probe, sendMessage, type EffectContext } from './effects.js';
-import { inspect, wake } from './server-process.js';
+import { armWatchdog, inspect, wake } from './server-process.js';
 import { eventLine } from './trace.js';
 import { isAwake, localTime, delayUntilHandled, waitedMs, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
@@ -285,7 +285,7 @@ export class Processes {
   }
 
   #afterStep(host: Host): void {
-    if (this.#cluster.hasWatchdog) this.#updateWatchdog(host);
+    this.#updateWatchdog(host);
     if (host.state !== null) pushEffects(host.pipeline, takeEffects(host.state), this.#performerOf(host));
     this.#scheduleTicks(host);
   }
@@ -294,7 +294,8 @@ export class Processes {
     const command = host.state === null ? null : watchdogCommand(host.state);
     const server = command === null ? undefined : this.#cluster.servers.get(command.server);
     if (command === null || server === undefined || command.kind === 'expire') return;
-    server.passesUntilMs = command.kind === 'renew' ? worldTime(host, command.untilMs) : Number.POSITIVE_INFINITY;
+    const untilMs = command.kind === 'renew' ? worldTime(host, command.untilMs) : Number.POSITIVE_INFINITY;
+    armWatchdog(this.#cluster, server, untilMs);
   }
 
   /** Powers off a server's host, which takes time and may fail. It continues even if the requesting monitor exits. */

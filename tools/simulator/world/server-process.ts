@@ -16,7 +16,7 @@ export interface ProcessContext {
 
 export function inspect(host: Host, id: ServerId, { cluster, feed, later }: ProcessContext): void {
   const seen = cluster.servers.get(id)?.inspect() ?? NO_PROCESS;
-  const process = { ...seen, isBlockable: cluster.hasWatchdog };
+  const process = { ...seen, isBlockable: cluster.watchdog === 'filter' };
   later(host, 1, () => feed(host, { kind: 'inspected', server: id, process }));
 }
 
@@ -33,7 +33,7 @@ export function escalate(
 ): ActionResult {
   const { cluster, host, killServer } = context;
   if (!server.isUp) return DONE;
-  if (cluster.hasWatchdog) {
+  if (cluster.watchdog === 'filter') {
     cluster.note(host, () => `blocks server ${server.n}`);
     server.isBlocked = true;
     return DONE;
@@ -45,6 +45,20 @@ export function escalate(
     killServer(server);
   } else server.suspend();
   return { ...DONE, process: lastResort === 'kill' ? 'killed' : 'suspended' };
+}
+
+/** Sets the time at which the watchdog stops the server; Infinity disarms it. */
+export function armWatchdog(cluster: Cluster, server: ModelServer, untilMs: number): void {
+  if (cluster.watchdog === 'filter') return void (server.passesUntilMs = untilMs);
+  if (server.guardedUntilMs === untilMs) return;
+  server.guardedUntilMs = untilMs;
+  if (cluster.watchdog === 'bypassed' || untilMs === Number.POSITIVE_INFINITY) return;
+  cluster.scheduler.later(Math.max(0, untilMs - cluster.scheduler.now), () => {
+    if (server.guardedUntilMs !== untilMs || !server.isUp || server.role !== 'master' || server.isFenced) return;
+    cluster.note(null, () => `the guard ${server.isHung ? 'suspends' : 'fences'} server ${server.n}`);
+    if (server.isHung) server.suspend();
+    else server.fence(true);
+  });
 }
 
 /** A blocked server that responds again is fenced, and then unblocked. */

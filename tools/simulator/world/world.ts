@@ -22,7 +22,14 @@ import { isListed, newestGroupState } from '../model/voters.js';
 import { Network } from '../model/network.js';
 import { replicate } from '../model/replication.js';
 import { Processes } from './processes.js';
-import { combineObservers, type BreakableRule, type Observer, type Observers, type Cluster } from '../model/cluster.js';
+import {
+  combineObservers,
+  type BreakableRule,
+  type Observer,
+  type Observers,
+  type Cluster,
+  type Watchdog,
+} from '../model/cluster.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 
 export interface WorldOptions {
@@ -37,8 +44,9 @@ export interface WorldOptions {
   /** Default: every clock shows the world's time. */
   readonly clockOf?: (n: number) => Clock;
   readonly sabotage?: ReadonlySet<BreakableRule>;
-  readonly hasWatchdog?: boolean;
-  /** Makes this another group of that world's monitors, on its network. Neither can have a watchdog. */
+  /** Default: `guard`. */
+  readonly watchdog?: Watchdog;
+  /** Makes this another group of that world's monitors, on its network. Neither can have the packet filter. */
   readonly beside?: World;
   /** Creates the observers, before the first monitor starts. */
   readonly watch?: readonly ((cluster: Cluster) => Observer)[];
@@ -63,7 +71,7 @@ export class World implements Cluster {
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
   readonly hosts: ReadonlyMap<MonitorId, Host>;
   readonly sabotage: ReadonlySet<BreakableRule>;
-  readonly hasWatchdog: boolean;
+  readonly watchdog: Watchdog;
   readonly answers = new Map<string, Answer>();
   /** Shared by all groups. */
   readonly log: string[];
@@ -86,7 +94,7 @@ export class World implements Cluster {
     this.#options = options;
     this.seed = seed;
     this.sabotage = options.sabotage ?? new Set();
-    this.hasWatchdog = options.hasWatchdog ?? false;
+    this.watchdog = options.watchdog ?? 'guard';
     this.random = new SeededRandom(seed);
     this.network = beside?.network ?? new Network(numbers(Math.max(monitors, servers)), new SeededRandom(seed + 1));
     this.servers = new Map(
@@ -113,6 +121,8 @@ export class World implements Cluster {
     if (options.settings?.resyncsByItself === true)
       for (const server of this.servers.values()) server.servesFullSync = true;
     options.prepare?.(this);
+    for (const server of this.servers.values())
+      server[this.watchdog === 'filter' ? 'startsBlocked' : 'startsFenced'] = true;
     for (const host of this.hosts.values()) this.processes.start(host);
   }
 
@@ -266,7 +276,8 @@ export class World implements Cluster {
 
   #replicate(): void {
     const { servers, network, now } = this;
-    if (this.hasWatchdog) for (const server of servers.values()) network.blockPort(server.n, server.isFilteredAt(now));
+    if (this.watchdog === 'filter')
+      for (const server of servers.values()) network.blockPort(server.n, server.isFilteredAt(now));
     const groupState = newestGroupState(this);
     replicate(servers, network, now, (server) => isListed(groupState, server));
   }
