@@ -7,6 +7,7 @@ import type { Activity, ProcessReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { healthOf, localActivity } from '../state/server-health.js';
 import { emit, type State } from '../state/state.js';
+import { viewsOf } from './verdict.js';
 
 /** Why the server does not respond, according to its local monitor; null if that monitor is absent or sees no delay. */
 export function activityOf(state: State, server: ServerId): Activity | null {
@@ -30,7 +31,9 @@ export function isAtWork(activity: Activity | null): boolean {
 export function noteWork(state: State, health: ServerHealth): void {
   const activity = missingMs(health, state.now) > 0 ? activityOf(state, health.server) : null;
   const isBusy = health.server === state.record.groupState?.master ? usesFiles(activity) : isAtWork(activity);
-  if (isBusy || health.loadingSinceMs !== null) health.atWorkAtMs = state.now;
+  // The port of a server that starts is closed to the other hosts, so only its local monitor may see it load.
+  const isLoading = activity !== null && viewsOf(state, health.server).some(({ view }) => view.evidence === 'loading');
+  if (isBusy || isLoading || health.loadingSinceMs !== null) health.atWorkAtMs = state.now;
 }
 
 /**
