@@ -236,10 +236,9 @@ function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean 
   if (state.now - sinceMs >= state.config.downAfterMs) return false;
   const [best] = preferred(state, cause);
   if (best === undefined) return false;
-  const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return (
     !isReachableByMajority(state, best) ||
-    (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)))
+    (cause === 'failover' && serversOf(state).some((each) => isAboutToAnswer(state, each)))
   );
 }
 
