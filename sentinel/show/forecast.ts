@@ -16,7 +16,7 @@ import {
 import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
-import { isUnstoppable } from '../fencing/disarm.js';
+import { isDisarmed, isUnstoppable } from '../fencing/disarm.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
 import { requestedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
@@ -144,7 +144,7 @@ function lossOf(state: State, master: ServerId, host: string): HostLoss {
   if (!isMasterLost) return { kind: 'masterStays', master, stop: stopOf(after, master) };
   const [successor] = successors(after);
   if (successor === undefined) return { kind: 'noSuccessor', replicas: excludedReplicas(after, master) };
-  if (isUnstoppable(after)) return { kind: 'masterNotStopped', successor };
+  if (isDisarmed(state) && state.config.hasPowerFence !== true) return { kind: 'masterNotStopped', successor };
   const pause = pauseNotice(after);
   if (pause !== null) return { kind: 'paused', successor, ...pause };
   const backoff = currentBackoff(after);
