@@ -111,6 +111,9 @@ export function heartbeatOf(change: Partial<Heartbeat> = {}): Heartbeat {
   };
 }
 
+/** What remains of a lease that is renewed on time. */
+const HELD_MS = 700;
+
 export interface LabOptions {
   readonly self?: number;
   readonly record?: DurableRecord | null;
@@ -133,6 +136,13 @@ export class Lab {
     lab.meet();
     lab.seeAll();
     lab.take();
+    return lab;
+  }
+
+  /** The master's local monitor. It has a lease, and its server is unfenced. */
+  static serving(options: LabOptions = {}): Lab {
+    const lab = Lab.healthy({ self: 5, ...options }).passHealthy(300);
+    lab.grantLease().performed('unfence', 5).take();
     return lab;
   }
 
@@ -180,6 +190,12 @@ export class Lab {
     return { echoes: [{ monitor: config.self, seq: pace.seq, heldMs: 0, durableEpoch: E(0) }] };
   }
 
+  /** For the heartbeat of a peer that has stored this monitor's group state. */
+  epochs(): Pick<Heartbeat, 'version' | 'promised' | 'durableEpoch'> {
+    const { epoch: promised, version } = this.state.record.groupState ?? groupStateOf();
+    return { version: { epoch: promised, version }, promised, durableEpoch: promised };
+  }
+
   /** Answers the pending probes with each server's previous report. */
   answerProbes(): this {
     for (const [server, { report, askedAtMs, isDown }] of this.state.serverHealth) {
@@ -190,11 +206,13 @@ export class Lab {
     return this;
   }
 
+  /** Heartbeats of both peers, in address order. By default, the master's local monitor reports a lease. */
   meet(...beats: readonly Partial<Heartbeat>[]): this {
     const peers = [5, 6, 7].filter((n) => M(n) !== this.state.config.self);
     for (const [index, n] of peers.entries()) {
       if (this.state.peers.get(M(n))?.isLinked !== true) this.link(n);
-      this.hearLink(n).hear(n, heartbeatOf(beats[index]));
+      const heldMs = this.state.record.groupState?.master === S(n) ? HELD_MS : null;
+      this.hearLink(n).hear(n, heartbeatOf({ heldMs, ...beats[index] }));
     }
     return this;
   }
@@ -209,6 +227,11 @@ export class Lab {
 
   hear(n: number, message: Message): this {
     return this.feed({ kind: 'received', from: M(n), message });
+  }
+
+  /** Monitor `n` has this monitor's group state, and has unfenced its server under a lease. */
+  hearServing(n: number): this {
+    return this.hear(n, heartbeatOf({ ...this.epochs(), master: S(n), heldMs: HELD_MS }));
   }
 
   /** Monitor `n`, as the leader of its epoch, asks this one to store a group state. */
@@ -247,6 +270,21 @@ export class Lab {
   /** An action on server `n` ends. */
   performed(action: Action, n: number, result: ActionResult = { isDone: true, position: null }): this {
     return this.feed({ kind: 'performed', action, server: S(n), result });
+  }
+
+  /** Like `performed`, but if this monitor has delegated the action, the server's local monitor replies. */
+  completed(action: Action, n: number, result: ActionResult): this {
+    const request = this.sent('actionRequest').findLast((each) => each.action.server === S(n));
+    if (request?.action.kind !== action) return this.performed(action, n, result);
+    return this.hear(n, { kind: 'actionResult', epoch: request.epoch, seq: request.seq, result });
+  }
+
+  /** The promotions that this monitor has begun or delegated since the last `take`. */
+  promotions(): readonly Extract<Effect, { kind: 'promote' }>[] {
+    return this.#all().flatMap((effect) => {
+      const action = effect.kind === 'send' && effect.message.kind === 'actionRequest' ? effect.message.action : effect;
+      return action.kind === 'promote' ? action : [];
+    });
   }
 
   see(n: number, result: ProbeResult): this {

@@ -4,6 +4,7 @@ import type { LeadershipState } from '../../../sentinel/state/leadership.js';
 import {
   E,
   Lab,
+  S,
   at,
   heartbeatOf,
   recordOf,
@@ -16,6 +17,8 @@ import {
 import type { Action } from '../../../sentinel/model/action.js';
 import type { Heartbeat } from '../../../sentinel/model/message.js';
 
+const FOLLOWS_6 = reportOf('replica', { upstream: { master: S(6), isLinked: true, downMs: 0, isSyncing: false } });
+
 /** The steps of a switchover from server 5 to 6, each with a function that completes it. */
 const SWITCHOVER: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['idle', (lab) => lab.askOrder(6, 5, 7)],
@@ -27,6 +30,7 @@ const SWITCHOVER: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = 
   ['demoting', (lab) => ended(lab, 'follow', 5)],
   ['promoting', (lab) => ended(lab, 'promote', 6)],
   ['committing', (lab) => stored(lab)],
+  ['activating', (lab) => lab.see(6, reportOf('master')).see(5, FOLLOWS_6).see(7, FOLLOWS_6).hearServing(6)],
   ['leading', () => undefined],
 ];
 
@@ -46,16 +50,7 @@ function advance(lab: Lab, state: LeadershipState): Lab {
 
 /** The group state names the new master, but its local monitor has not yet reported it writable. */
 export function inActivating(): Lab {
-  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 };
-  const lab = advance(Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100), 'committing');
-  stored(lab);
-  return lab;
-}
-
-/** The new master's local monitor died before unfencing it, so this monitor does. */
-export function inUnfencing(): Lab {
-  const lab = inActivating().lose(6);
-  return lab.see(6, reportOf('master', { isFenced: true }));
+  return inSwitchover('activating');
 }
 
 /** The switchover is being rolled back. */
@@ -73,9 +68,19 @@ export function inBootstrap(): Lab {
   return lab;
 }
 
+/** The local monitor of server 5, which has founded the group and leads it. It has no lease yet. */
+export function afterFounding(isFenced: boolean, settings: LabOptions['settings'] = {}): Lab {
+  const lab = new Lab({ self: 5, record: recordOf({ groupState: null, promised: E(0), votedFor: null }), settings });
+  const unformed = { promised: E(0), durableEpoch: E(0), version: null, master: null };
+  lab.meet(unformed, unformed).seeAll({ isFenced }).pass(50).answerProbes();
+  vote(lab, true);
+  stored(lab);
+  return lab;
+}
+
 /** A monitor that was elected because the master is down. */
-export function inFailover(settings: LabOptions['settings'] = {}): Lab {
-  const lab = Lab.healthy({ self: 6, settings });
+export function inFailover(settings: LabOptions['settings'] = {}, record = recordOf()): Lab {
+  const lab = Lab.healthy({ self: 6, settings, record });
   for (let n = 0; n < 20 && lab.leadership !== 'campaigning'; n++) {
     lab.see(5, { kind: 'refused' });
     reportMasterDown(lab);
@@ -100,10 +105,8 @@ export function inFencing(): Lab {
 }
 
 /** The heartbeat of a peer that has this monitor's group state and considers server 5 down. */
-export function heartbeatUnderPlan({ state }: Lab, more: Partial<Heartbeat> = {}): Heartbeat {
-  const { epoch, version } = state.record.groupState ?? groupStateOf();
-  const epochs = { version: { epoch, version }, promised: epoch, durableEpoch: epoch };
-  return heartbeatOf({ views: MASTER_DOWN, ...epochs, ...more });
+export function heartbeatUnderPlan(lab: Lab, more: Partial<Heartbeat> = {}): Heartbeat {
+  return heartbeatOf({ views: MASTER_DOWN, ...lab.epochs(), ...more });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {
@@ -118,11 +121,11 @@ export function stored(lab: Lab): void {
 }
 
 export function ended(lab: Lab, action: Action, n: number): void {
-  lab.performed(action, n, { isDone: true, position: at(1000) });
+  lab.completed(action, n, { isDone: true, position: at(1000) });
 }
 
 export function failed(lab: Lab, action: Action, n: number): void {
-  lab.performed(action, n, { isDone: false, reason: 'no answer' });
+  lab.completed(action, n, { isDone: false, reason: 'no answer' });
 }
 
 /** Another monitor leads a later epoch. */

@@ -1,6 +1,6 @@
 // The commands of scenario files.
 
-import { previewOf, type Change, type PreviewedChange } from '../../../sentinel/index.js';
+import { inspect, previewOf, type Change, type PreviewedChange } from '../../../sentinel/index.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import {
   agreedMaster,
@@ -12,6 +12,7 @@ import {
 } from '../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../tools/simulator/scenario/faults.js';
 import { previewText } from '../../../src/texts/forecast-text.js';
+import { noteText } from '../../../src/texts/notes.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 import type { CrashPoint, Session } from './scenario-interpreter.js';
 
@@ -57,6 +58,7 @@ export const COMMANDS: readonly Command[] = [
   ],
   [/^write (\d+)$/, (session, [bytes]) => write(session, Number(bytes))],
   [/^kill monitor (\d+)$/, ({ world }, [n]) => world.kill(Number(n))],
+  [/^stop monitor (\d+)$/, ({ world }, [n]) => injectFault(world, { kind: 'stopMonitor', n: Number(n) }, 0)],
   [/^restart monitor (\d+)$/, ({ world }, [n]) => world.start(Number(n))],
   [/^pause monitor (\d+)$/, ({ world }, [n]) => world.pause(Number(n))],
   [/^wake monitor (\d+)$/, ({ world }, [n]) => world.wake(Number(n))],
@@ -115,6 +117,10 @@ export const COMMANDS: readonly Command[] = [
   [/^crash leader before (\w+)$/, (session, [word = '']) => void (session.crashPoint = crashBefore(word))],
   [/^crash leader after election$/, (session) => void (session.crashPoint = crashAfterElection())],
   [/^show$/, ({ world, print }) => print(summaryOf(world))],
+  [
+    /^notes at (\d+)$/,
+    ({ world, print }, [n]) => inspect(world.state(Number(n))).notes.forEach((note) => print(noteText(note))),
+  ],
   [/^writable$/, ({ world, print }) => print(`writable: ${writableServers(world).join(', ') || 'none'}`)],
   [/^events$/, (session) => logOf(session).forEach((line) => session.print(line))],
   [/^events (.+)$/, (session, [words = '']) => eventsOf(session, words.split(' '))],
@@ -179,7 +185,6 @@ function preview({ world, print }: Session, n: number, change: PreviewedChange):
 }
 
 function power({ world }: Session, n: number, isOn: boolean): void {
-  world.server(n).startsFenced = true;
   if (isOn) {
     world.server(n).restart();
     world.start(n);
@@ -232,11 +237,15 @@ function answersOf(answers: ReadonlyMap<string, Answer>, print: Session['print']
   for (const [id, answer] of answers) print(`${id}: ${answer.isDone ? 'done' : answer.code}: ${answer.text}`);
 }
 
-/** Matches effects of this kind. `writestable` matches sending a group state in the phase `stable`, and so on. */
+/**
+ * Matches effects of this kind, also as a request to a local monitor. `writestable` matches sending a group state in
+ * the phase `stable`, and so on.
+ */
 function crashBefore(word: string): CrashPoint {
   return (effect: Effect) => {
-    if (effect.kind !== 'send' || effect.message.kind !== 'write') return effect.kind === word;
-    return `write${effect.message.groupState.phase}` === word;
+    if (effect.kind !== 'send') return effect.kind === word;
+    if (effect.message.kind === 'actionRequest') return effect.message.action.kind === word;
+    return effect.message.kind === 'write' && `write${effect.message.groupState.phase}` === word;
   };
 }
 

@@ -3,6 +3,7 @@
 import type { CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { serverId } from '../../../sentinel/model/ids.js';
+import type { Watchdog } from '../../../tools/simulator/model/cluster.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { S } from './lab.js';
 import { CORE_CHECKERS } from './random-faults.js';
@@ -42,15 +43,12 @@ export class Interpreter {
   }
 }
 
-/** Leases that last one second. */
-const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-
 interface Setup {
   monitors: number;
   servers: number;
   members?: number;
   seed: number;
-  hasWatchdog?: boolean;
+  watchdog?: Watchdog;
   settings: Partial<CoreConfig>;
   prepare: ((world: World) => void)[];
 }
@@ -70,10 +68,10 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
   else if (word === 'takeover') setup.settings = { ...setup.settings, isTakingOver: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
-  else if (word === 'packet') setup.hasWatchdog = true;
+  else if (word === 'packet') setup.watchdog = 'filter';
+  else if (word === 'watchdog' && first === 'off') setup.settings = { ...setup.settings, isWatchdogOff: true };
   else if (word === 'forbid') setup.settings = { ...setup.settings, isKillForbidden: true };
-  else if (word === 'leases')
-    setup.settings = { ...setup.settings, lease: { ...LEASE, lengthMs: Number(first) || LEASE.lengthMs } };
+  else if (word === 'lease') setup.settings = { ...setup.settings, lease: { lengthMs: Number(first), marginMs: 100 } };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));
   else if (word === 'first' && first === 'down') setup.prepare.push((world) => world.killServer(numbers[0] ?? 0));
   else if (word === 'first' && first === 'empty') setup.prepare.push((world) => world.server(numbers[0] ?? 0).lose());

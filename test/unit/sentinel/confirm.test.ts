@@ -4,7 +4,7 @@ import type { World } from '../../../tools/simulator/world/world.js';
 import { E, Lab, M, S, at, reportOf, voteOf } from '../../kit/worlds/lab.js';
 import { startFenced, formedWorld } from '../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 500, marginMs: 100 };
 
 describe('a master that lost its lease because of an election that nobody won', () => {
   it('is confirmed by its local monitor, in a higher epoch than the voters have promised', () => {

@@ -79,7 +79,7 @@ describe('the effect pipeline', () => {
     ['the response that a group state is not stored', written(false), false],
     ['a request for votes', send({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null }), false],
     ['a leader’s group state', send({ kind: 'write', epoch: E(2), groupState: groupStateOf() }), false],
-    ['a promotion', { kind: 'promote', server: S(6), unfences: false, isReturn: false }, false],
+    ['a promotion', { kind: 'promote', server: S(6), isReturn: false }, false],
   ] as const) {
     it(`${isOne ? 'treats' : 'does not treat'} ${what} as a promise`, () => {
       expect(isPromise(effect)).to.equal(isOne);

@@ -20,15 +20,16 @@ describe('new settings in a healthy group', () => {
     ]) {
       it(`interrupt nothing: from ${fromMs} to ${toMs} ms, on hosts ${order.join(', ')}, ${diskMs} ms per disk write`, () => {
         const { world, effects } = undisturbed(fromMs);
+        const { groupState } = world.state(5).record;
         for (const host of world.hosts.values()) host.diskMs = diskMs;
         for (const n of order) {
           world.reconfigure(n, timesOf(toMs));
           world.run(2500);
         }
         world.run(2000);
-        expect(leaseInUse(world.state(5))?.lengthMs).to.equal(toMs);
+        expect(leaseInUse(world.state(5)).lengthMs).to.equal(toMs);
         expect(effects).not.to.include('releaseVirtualAddress').and.not.to.include('fence');
-        expect(world.state(5).record.groupState).to.include({ epoch: 1, version: 1 });
+        expect(world.state(5).record.groupState).to.deep.equal(groupState);
       });
     }
   }
@@ -37,10 +38,10 @@ describe('new settings in a healthy group', () => {
     const { world } = undisturbed(500);
     world.reconfigure(5, timesOf(90_000));
     world.run(3000);
-    expect(leaseInUse(world.state(5))?.lengthMs).to.equal(500);
+    expect(leaseInUse(world.state(5)).lengthMs).to.equal(500);
     world.reconfigure(7, timesOf(90_000));
     world.run(500);
-    expect(leaseInUse(world.state(5))?.lengthMs).to.equal(90_000);
+    expect(leaseInUse(world.state(5)).lengthMs).to.equal(90_000);
   });
 
   it('claim new virtual addresses at once, and none if there are none', () => {
@@ -60,7 +61,7 @@ describe('new settings in a healthy group', () => {
 });
 
 function timesOf(lengthMs: number): Partial<CoreConfig> {
-  return { downAfterMs: lengthMs, lease: { lengthMs, marginMs: Math.max(100, lengthMs / 10), unfenceableMs: 1500 } };
+  return { downAfterMs: lengthMs, lease: { lengthMs, marginMs: Math.max(100, lengthMs / 10) } };
 }
 
 /** A group that throws as soon as its master refuses writes or is without its addresses, and that master's effects. */

@@ -4,7 +4,7 @@ import { agreedMaster, isHealthy, writableServers } from '../../../tools/simulat
 import { World } from '../../../tools/simulator/world/world.js';
 import { Lab, M, S, heartbeatOf, viewOf } from '../../kit/worlds/lab.js';
 
-const settings = { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 } };
+const settings = { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500 } };
 const HOSTS = [5, 6, 7];
 
 /** A healthy group that sleeps on all monitors. Each has `others` more groups. */
@@ -256,6 +256,6 @@ describe('the priority of a step', () => {
 
   it('is "fence" for a master of an earlier run once the time for its first lease is over', () => {
     const { state } = Lab.healthy({ self: 5, settings });
-    expect([100, 600].map((now) => priorityOf(state, null, now))).to.deep.equal(['news', 'fence']);
+    expect([600, 5100].map((now) => priorityOf(state, null, now))).to.deep.equal(['news', 'fence']);
   });
 });

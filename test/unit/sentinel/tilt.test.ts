@@ -10,7 +10,7 @@ describe('a suspension of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
     for (const downAfterMs of [100, 500, 1000, 5000]) {
       const lab = new Lab({
-        settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500, unfenceableMs: 3000 } },
+        settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500 } },
       });
       for (let n = 0; n < 100; n++) tick(lab.state, deadline(lab.state) + 20);
       expect(lab.emitted(), `${downAfterMs}`).not.to.include('monitorPaused');

@@ -5,7 +5,6 @@ import { World, type WorldOptions } from '../../../../tools/simulator/world/worl
 import { M, S } from '../../../kit/worlds/lab.js';
 import { formedWorld } from '../../../kit/worlds/world-steps.js';
 
-const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };
 const HOSTS = [5, 6, 7];
 
 /** That many other groups begin a change on all monitors, and never finish it. */
@@ -15,7 +14,7 @@ function crowd(world: World, others: number): World {
   return world;
 }
 
-const healthy = (): World => formedWorld({ settings }, 3000);
+const healthy = (): World => formedWorld({}, 3000);
 
 describe('a group beside others that are changing', () => {
   it('fails over at once while there is room, and then makes room again', () => {
@@ -44,7 +43,7 @@ describe('a group beside others that are changing', () => {
   });
 
   it('leaves its master unfenced while it waits to form', () => {
-    const world = crowd(new World({ settings }), 24);
+    const world = crowd(new World(), 24);
     world.run(4500);
     expect([world.state(5).record.promised, world.state(5).guard.state]).to.deep.equal([0, 'unknown']);
     world.runUntil('a healthy group', () => isHealthy(world));
@@ -61,7 +60,7 @@ describe('a group beside a thousand others that are waiting', () => {
       return true;
     };
     const world = new World({
-      settings: { downAfterMs: 5000, lease: { ...settings.lease, lengthMs: 5000 } },
+      settings: { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 100 } },
       onEffect,
     });
     for (const { liveness } of HOSTS.map((n) => world.state(n))) {
@@ -113,7 +112,7 @@ describe('a group beside a thousand others that are waiting', () => {
 
 describe('a split vote between the last two monitors of many groups', () => {
   it('ends without waiting for the absent voter, and the next election succeeds', () => {
-    const world = new World({ settings: { downAfterMs: 5000, lease: { ...settings.lease, lengthMs: 5000 } } });
+    const world = new World({ settings: { downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 100 } } });
     for (const { groups } of HOSTS.map((n) => world.state(n).liveness))
       for (let n = 0; n < 30; n++) groups.set(`other ${n}`, { heartbeatMs: 1000, tiltTriggerMs: 2000 });
     world.run(12_000);

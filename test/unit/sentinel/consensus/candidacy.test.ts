@@ -6,7 +6,7 @@ import { World } from '../../../../tools/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
 import { Lab, S, at, heartbeatOf, viewOf, MASTER_DOWN } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
+const lease = { lengthMs: 5000, marginMs: 500 };
 
 describe('the candidates for a failover', () => {
   for (const [delayMs, onsetMs] of [

@@ -18,8 +18,9 @@ function request(change: Partial<VoteRequest> = {}): VoteRequest {
   return { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: groupStateOf(), ...change };
 }
 
+/** The master's local monitor is gone, so this one campaigns for a request. */
 function busy(): Lab {
-  const lab = Lab.healthy({ self: 5 });
+  const lab = Lab.healthy().lose(5);
   lab.askOrder(6, 5, 7);
   lab.take();
   return lab;
@@ -27,10 +28,13 @@ function busy(): Lab {
 
 describe('a request of an operator', () => {
   it('starts no election until the candidate that has the vote of this monitor has had time to win', () => {
-    const lab = Lab.healthy({ self: 5 }).hear(7, request({ purpose: 'change' }));
+    const lab = Lab.healthy()
+      .lose(5)
+      .hear(7, request({ purpose: 'change' }));
     lab.askOrder(6, 5, 7);
     expect(lab.sent('voteRequest')).to.deep.equal([]);
-    expect(lab.passHealthy(500).sent('voteRequest')[0]).to.include({ epoch: 3 });
+    for (let n = 0; n < 10; n++) lab.pass(50).hear(7, heartbeatOf()).answerProbes();
+    expect(lab.sent('voteRequest')[0]).to.include({ epoch: 3 });
   });
 });
 

@@ -121,15 +121,16 @@ describe('a group state that a peer sends without a write', () => {
     expect(lab.leadership).to.equal('idle');
   });
 
-  it('with another master is reported, and that master is probed immediately', () => {
+  it('with another master is reported once that accepts writes, and that master is probed immediately', () => {
     const lab = Lab.healthy();
     lab.learn(7, groupStateOf({ epoch: E(2), version: 3, master: S(7) }));
-    expect(lab.emitted()).to.include.members(['groupStateReceived', 'masterChanged']);
+    expect(lab.emitted()).to.deep.equal(['groupStateReceived']);
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(7));
+    expect(lab.hearServing(7).emitted()).to.include('masterChanged');
   });
 
   it('with another master is reported under its own version, even if a later version has arrived since', () => {
-    const lab = Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
+    const lab = Lab.healthy();
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
     lab.learn(7, groupState);
     lab.learn(7, { ...groupState, version: 4, order: [S(7), S(6), S(5)] });

@@ -92,7 +92,7 @@ describe('a monitor whose disk fails', () => {
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
     lab.learn(7, groupState);
     expect(lab.wanted('persist')).to.have.length(0);
-    expect(lab.emitted()).to.include('masterChanged');
+    expect(lab.hearServing(7).emitted()).to.include('masterChanged');
     lab.passHealthy(1000);
     expect(lab.wanted('persist')[0]?.record.groupState).to.deep.equal(groupState);
   });

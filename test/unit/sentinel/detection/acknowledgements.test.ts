@@ -6,7 +6,7 @@ import { startClients } from '../../../../tools/simulator/world/clients.js';
 import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { E, Lab, S, groupStateOf, recordOf } from '../../../kit/worlds/lab.js';
-import { switchOverTo6 } from '../../../kit/worlds/world-steps.js';
+import { restartMonitors, switchOverTo6 } from '../../../kit/worlds/world-steps.js';
 
 const FAR_BEHIND = 1_000_000;
 
@@ -26,13 +26,16 @@ describe('a change of acknowledgements', () => {
       world.run(4000);
       expect([...seen]).to.deep.equal([`${from}/${from}`, ...steps]);
       expect(world.server(5).waitsFor).to.equal(to);
-      expect(world.log.filter((line) => line.includes('fence'))).to.deep.equal([]);
+      expect(world.log.filter((line) => /\bfence/.test(line))).to.deep.equal([]);
     });
   }
 
   for (const phase of ['looking', 'campaigning', 'recording']) {
     it(`delays a switchover that is requested in the state ${phase}, and does not refuse it`, () => {
       const { world, seen } = syncWorld(0);
+      // A monitor that still leads needs no election.
+      restartMonitors(world, 5);
+      world.run(1500);
       configure(world, 1);
       world.runUntil(phase, () => world.state(5).leadership.state === phase);
       switchOverTo6(world);
@@ -85,8 +88,7 @@ describe('a change of acknowledgements', () => {
 
   it('lowers the required number in two writes, even if the guaranteed one is lower still', () => {
     const groupState = groupStateOf({ acknowledgements: { required: 3, guaranteed: 1 } });
-    const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-    const { state } = new Lab({ self: 5, record: recordOf({ groupState }), settings: { lease, acknowledgements: 2 } });
+    const { state } = new Lab({ self: 5, record: recordOf({ groupState }), settings: { acknowledgements: 2 } });
     expect(acknowledgementsStep(state)).to.deep.equal({
       proposed: { acknowledgements: { required: 3, guaranteed: 1 } },
       decided: { acknowledgements: { required: 2, guaranteed: 1 } },
@@ -105,7 +107,7 @@ describe('a change of acknowledgements', () => {
   it('that a successor’s monitor has missed delays the promotion until it has the plan', () => {
     const lab = Lab.healthy({ self: 6, settings: { acknowledgements: 1, actsFrom: 'own-host' } }).pass(300);
     const heard = { seq: lab.state.liveness.seq, agoMs: 0 };
-    const action = { kind: 'promote', server: S(6), unfences: false, isReturn: false } as const;
+    const action = { kind: 'promote', server: S(6), isReturn: false } as const;
     const request = { kind: 'actionRequest', epoch: E(9), seq: 1, heard, withinMs: 1000, action } as const;
     expect(lab.hear(7, request).wanted('performFor')).to.have.length(0);
     const groupState = groupStateOf({ epoch: E(9), version: 9, phase: 'promoting', target: S(6) });
@@ -113,7 +115,7 @@ describe('a change of acknowledgements', () => {
   });
 });
 
-const SETTINGS = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 }, actsFrom: 'own-host' } as const;
+const SETTINGS = { actsFrom: 'own-host' } as const;
 
 /** `seen` has the numbers of every group state that host 6 has stored. */
 function syncWorld(acknowledgements: number): { world: World; seen: Set<string> } {

@@ -30,7 +30,7 @@ describe('a maximum lag that is a duration', () => {
   });
 
   it('admits a replica that is within that time of a lost master, and no other', () => {
-    const lab = written(5000);
+    const lab = written(5000).meet();
     const replicaAt = (offset: number) => reportOf('replica', { position: at(offset) });
     for (let n = 0; n < 5; n++)
       lab.see(5, { kind: 'refused' }).see(6, replicaAt(35e6)).see(7, replicaAt(25e6)).pass(50);

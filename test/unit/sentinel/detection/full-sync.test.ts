@@ -9,7 +9,6 @@ import { World, type WorldOptions } from '../../../../tools/simulator/world/worl
 import { startFenced } from '../../../kit/worlds/world-steps.js';
 
 const settings = {
-  lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 },
   rebootAfterMs: 2000,
   resyncsByItself: true,
 };
@@ -73,7 +72,7 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
   }
 
   it('waits for the final save of a master that was accepting writes without a replica', () => {
-    const world = started(undefined, { hasWatchdog: true });
+    const world = started(undefined, { watchdog: 'filter' });
     world.network.streams = () => false;
     world.run(2500);
     world.write(world.server(5), UNSAVED);
@@ -87,7 +86,7 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
   });
 
   it('does not wait for a crashed master if a replica has connected since its last report', () => {
-    const world = started(undefined, { hasWatchdog: true });
+    const world = started(undefined, { watchdog: 'filter' });
     const streams = world.network.streams.bind(world.network);
     world.network.streams = () => false;
     world.run(2500);

@@ -11,7 +11,7 @@ describe('a successor whose stream ends in an incomplete record', () => {
     ['more', 3000],
   ] as const) {
     it(`stays the master when it drops ${what} than maxLagBytes`, () => {
-      const world = formedWorld({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } });
+      const world = formedWorld();
       world.write(world.server(5), COMPLETE + bytes);
       world.run(3000);
       const successor = world.server(6);
@@ -41,6 +41,6 @@ function forkWhenUnfenced(server: ModelServer): void {
     server.fence = fence;
     server.role = 'replica';
     server.revertTo(COMPLETE);
-    return promote({ unfences: true, isReturn: false });
+    return promote({ isReturn: false });
   };
 }

@@ -16,7 +16,8 @@ describe('probing the servers', () => {
   });
 
   it('asks a healthy server for a report once a second, and otherwise only pings it', () => {
-    const lab = Lab.healthy({ self: 5 }).passHealthy(3000);
+    const lab = Lab.serving();
+    for (let n = 0; n < 60; n++) lab.passHealthy(50).grantLease();
     const asked = (n: number, depth: string): number =>
       lab.wanted('probe').filter((effect) => effect.server === S(n) && effect.depth === depth).length;
     expect(asked(5, 'report')).to.be.within(2, 4);
@@ -149,9 +150,8 @@ describe('the high-water mark', () => {
   });
 
   it('is abandoned after reboot_after when no server can replace a master that has lost its data', () => {
-    const lab = Lab.healthy({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
-    const alone = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
-    lab.state.record = alone;
+    const record = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
+    const lab = new Lab({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record });
     for (let n = 0; n < 230; n++) lab.see(5, reportOf('master', { position: at(5, 'new') })).pass(50);
     expect(lab.state.record.highWaterMark).to.deep.equal(at(5, 'new'));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(false);

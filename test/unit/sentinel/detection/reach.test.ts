@@ -18,9 +18,7 @@ describe('a master that a majority cannot reach', () => {
   });
 
   it('is no longer granted a lease, although its local monitor requests one', () => {
-    const lab = Lab.healthy({
-      settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } },
-    }).passHealthy(1100);
+    const lab = Lab.healthy({}).passHealthy(1100);
     const request = heartbeatOf({ lease: { lengthMs: 1000 } });
     lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).seeReplicas().hear(5, request);
     expect(lab.sent('leased')).to.have.length(1);

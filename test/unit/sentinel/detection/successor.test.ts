@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { healthierSuccessor, isSeenSince, successors } from '../../../../sentinel/detection/successor.js';
-import { Lab, S, at, groupStateOf, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, groupStateOf, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
 const withoutMaster = (): Lab =>
@@ -23,7 +23,13 @@ describe('the successor of a failed master', () => {
   });
 
   describe('with a server that has only just joined', () => {
-    const joined = (): Lab => withoutMaster().learn(7, groupStateOf({ version: 2, order: [5, 6, 7, 8].map(S) }));
+    const hosts = [5, 6, 7, 8];
+    const echoes = [6, 7].map((n) => ({ monitor: M(n), seq: 1, heldMs: 0, durableEpoch: E(1) }));
+    const joined = (): Lab =>
+      withoutMaster()
+        .learn(7, groupStateOf({ version: 2, order: hosts.map(S), voters: hosts.map(M) }))
+        .link(8)
+        .hear(8, heartbeatOf({ echoes }));
 
     it('is chosen only after that server has reported, however long the master has been lost', () => {
       const lab = joined();

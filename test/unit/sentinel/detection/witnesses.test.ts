@@ -24,7 +24,7 @@ function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
 function promotions(lab: Lab) {
   vote(lab, true);
   stored(lab);
-  return lab.wanted('promote');
+  return lab.promotions();
 }
 
 function expectNoWitness(promotion: unknown): void {
@@ -78,7 +78,7 @@ describe('a failover with acknowledgements: 1', () => {
     lab.see(6, reportOf('master', { isFenced: true })).take();
     failed(lab, 'promote', 6);
     expect(lab.state.record.groupState).to.include({ phase: 'promoting', master: S(5) });
-    expect(lab.wanted('promote')[0]).to.include({ witnesses: 1 });
+    expect(lab.promotions()[0]).to.include({ witnesses: 1 });
   });
 });
 
@@ -94,8 +94,8 @@ describe('the detachment of witnesses', () => {
   });
 
   it('starts only when the plan is on the disk of the local monitor', () => {
-    const { state } = during(7);
-    state.durable = recordOf();
+    const { state } = Lab.healthy({ self: 7, settings }).failDisk().learn(6, groupState);
+    expect(state.record.groupState).to.deep.equal(groupState);
     expect(detachmentHere(state)).to.equal(null);
   });
 
@@ -185,7 +185,7 @@ describe('no witness is needed', () => {
   }
 
   it('in a switchover', () => {
-    expectNoWitness(inSwitchover('promoting', settings).wanted('promote')[0]);
+    expectNoWitness(inSwitchover('promoting', settings).promotions()[0]);
   });
 });
 

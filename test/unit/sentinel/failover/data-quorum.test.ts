@@ -62,8 +62,7 @@ describe('the removal of a host from a synchronous group', () => {
 
 /** Three servers and an arbiter; one replica acknowledges each commit. */
 function syncWorld(without: readonly BreakableRule[] = []): World {
-  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-  const settings = { lease, quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
+  const settings = { quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
   const world = formedWorld({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
   startAgents(world, 1);
   startClients(world, 30);

@@ -7,16 +7,16 @@ describe('a failover with power fencing', () => {
   it("promotes only after the failed master's host is powered off", () => {
     const lab = inFencing();
     expect(lab.wanted('powerOff')).to.deep.equal([{ kind: 'powerOff', server: S(5) }]);
-    expect(lab.wanted('promote')).to.deep.equal([]);
+    expect(lab.promotions()).to.deep.equal([]);
     expect(inspect(lab.state).notes).to.deep.include({ kind: 'powerFenceAwaited', master: S(5), target: S(6) });
     ended(lab, 'powerOff', 5);
-    expect(lab.wanted('promote').map(({ server }) => server)).to.deep.equal([S(6)]);
+    expect(lab.promotions().map(({ server }) => server)).to.deep.equal([S(6)]);
   });
 
   it('promotes nothing if the host cannot be powered off', () => {
     const lab = inFencing();
     failed(lab, 'powerOff', 5);
-    expect(lab.wanted('promote')).to.deep.equal([]);
+    expect(lab.promotions()).to.deep.equal([]);
     expect(lab.state.record.groupState).to.include({ phase: 'promoting', target: S(6) });
   });
 
@@ -28,7 +28,7 @@ describe('a failover with power fencing', () => {
       const lab = inConfirming();
       lab.hear(n, heartbeatUnderPlan(lab, { masterFence }));
       expect(lab.wanted('powerOff')).to.deep.equal([]);
-      expect(lab.wanted('promote')).to.have.length(1);
+      expect(lab.promotions()).to.have.length(1);
     });
   }
 

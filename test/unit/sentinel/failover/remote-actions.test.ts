@@ -6,10 +6,18 @@ import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf } from 
 import { inSwitchover, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const OWN_HOST = { actsFrom: 'own-host' } as const;
-const PROMOTE: DelegatedAction = { kind: 'promote', server: S(6), unfences: true, isReturn: false };
+const PROMOTE: DelegatedAction = { kind: 'promote', server: S(6), isReturn: false };
 /** Server 6 is to replace server 5, and the leader of that switchover is lost. */
 const SWITCHOVER = groupStateOf({ phase: 'switchover', target: S(6) });
 const DONE: ActionResult = { isDone: true, position: at(1000) };
+
+describe('a leader of a group whose servers can be controlled from anywhere', () => {
+  it('still leaves the promotion to the local monitor', () => {
+    const lab = inSwitchover('promoting');
+    expect(lab.wanted('promote')).to.deep.equal([]);
+    expect(lab.sent('actionRequest').map(({ action }) => action)).to.deep.equal([PROMOTE]);
+  });
+});
 
 describe('a leader of a group whose servers can be controlled only locally', () => {
   it('acts on its local server, and delegates to the local monitor of any other', () => {

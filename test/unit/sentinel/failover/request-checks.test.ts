@@ -147,7 +147,7 @@ describe('an operator’s request', () => {
   });
 
   it('that is still pending is refused as soon as a new master’s local monitor has the lease', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
+    const lab = Lab.healthy({ self: 5 });
     lab
       .passHealthy(1200)
       .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
@@ -181,7 +181,7 @@ describe('an operator’s request', () => {
     stored(lab);
     ended(lab, 'promote', 7);
     stored(lab);
-    expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(7) });
+    expect(lab.hearServing(7).state.record.groupState).to.include({ phase: 'stable', master: S(7) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
   });
 

@@ -65,8 +65,7 @@ function answerTo(world: World, change: Change): string {
 
 /** Server 6 replaces server 5 and acknowledges a commit. The monitors that know it die with only the plan on disk. */
 function commitAndForget({ watch } = { watch: [watchCommits] }): World {
-  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-  const world = formedWorld({ seed: 2, settings: { lease, acknowledgements: 1 }, watch });
+  const world = formedWorld({ seed: 2, settings: { acknowledgements: 1 }, watch });
   startAgents(world, 1);
   world.write(world.server(5), 100);
   injectFault(world, { kind: 'slowDisks', ms: 300, jitterMs: 0 }, 0);

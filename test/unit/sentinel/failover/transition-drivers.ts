@@ -1,4 +1,5 @@
 import {
+  afterFounding,
   heartbeatUnderPlan,
   depose,
   ended,
@@ -9,7 +10,6 @@ import {
   inActivating,
   inRollback,
   inBootstrap,
-  inUnfencing,
   reportMasterDown,
   vote,
 } from '../../../kit/worlds/leadership-lab.js';
@@ -21,6 +21,7 @@ import { Lab, S, at, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/
 export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'idle on leaderNeeded': () => after(Lab.healthy(), (lab) => losing(lab)),
   'leading on leaderNeeded': () => after(inSwitchover('leading'), (lab) => losingSix(lab)),
+  'leading on amendmentDue': () => afterFounding(false).grantLease().performed('unfence', 5),
   'looking on leaderNeeded': () => after(inBootstrap(), (lab) => learnAndLose(lab)),
   'looking on cancelled': () => after(inBootstrap(), (lab) => lab.learn(5, groupStateOf())),
   'looking on campaignDue': () => after(inBootstrap(), (lab) => waitForTurn(lab)),
@@ -64,14 +65,10 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'reverting on done': () => after(inRollback(), (lab) => ended(lab, 'promote', 5)),
   'reverting on failed': () => after(inRollback(), (lab) => failed(lab, 'promote', 5)),
   'committing on resendDue': () => after(inSwitchover('committing'), (lab) => lab.pass(300)),
-  'committing on recorded': () => inSwitchover('leading'),
+  'committing on recorded': () => inActivating(),
   'activating on writable': () => inSwitchover('leading'),
   'activating on timeout': () => after(inActivating(), (lab) => lab.passHealthy(1050)),
-  'activating on unmonitored': () => inUnfencing(),
   'activating on deposed': () => after(inActivating(), depose),
-  'unfencing on done': () => after(inUnfencing(), (lab) => ended(lab, 'unfence', 6)),
-  'unfencing on failed': () => after(inUnfencing(), (lab) => failed(lab, 'unfence', 6)),
-  'unfencing on deposed': () => after(inUnfencing(), depose),
   'reverting on deposed': () => after(inRollback(), depose),
   'campaigning on deposed': () => after(inSwitchover('campaigning'), depose),
   'leading on deposed': () => after(inSwitchover('leading'), depose),

@@ -69,7 +69,7 @@ describe('an event without a row', () => {
     { kind: 'streaming' },
     { kind: 'caughtUp' },
     { kind: 'writable' },
-    { kind: 'unmonitored' },
+    { kind: 'amendmentDue' },
     { kind: 'timeout' },
     { kind: 'deposed' },
   ];
@@ -99,7 +99,7 @@ describe('the result of an action', () => {
   });
 
   it('ends the leadership and answers the operator when a rollback fails and no server can be promoted', () => {
-    const lab = inRollback();
+    const lab = inRollback().see(5, { kind: 'refused' });
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { priority: 0 }));
     failed(lab, 'promote', 5);
     expect(lab.leadership).to.equal('idle');

@@ -6,19 +6,13 @@ import { minReplicas } from '../../../../sentinel/members/members.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 /** What all fences of these tests have in common. */
 const FENCE = { kind: 'fence', lastResort: 'suspend' } as const;
 const FAILED = { isDone: false, reason: 'no' } as const;
 
-/** The master's local monitor. It has a lease, and its server is unfenced. */
-function unfencedMaster(): Lab {
-  const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas: null } }).passHealthy(300);
-  lab.grantLease().performed('unfence', 5).take();
-  return lab;
-}
+const unfencedMaster = (): Lab => Lab.serving({ settings: { minHealthyReplicas: null } });
 
-/** The same monitor after its lease has run out, and it has fenced its server. */
+/** The master's local monitor after its lease has run out, and it has fenced its server. */
 function fencedMaster(): Lab {
   const lab = unfencedMaster().passWithoutVoters(800).performed('fence', 5);
   lab.take();
@@ -27,7 +21,7 @@ function fencedMaster(): Lab {
 
 describe('the guard of the local server', () => {
   it('unfences the master under a lease, and not before', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5 });
     expect(lab.wanted('unfence')).to.have.length(0);
     lab.grantLease();
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
@@ -95,7 +89,7 @@ describe('the guard of the local server', () => {
   it('gives a rival or replica of the first master the usual time to respond, but none of any later time', () => {
     const askMsUnder = (version: number, role: 'master' | 'replica') => {
       const record = { ...recordOf(), groupState: groupStateOf({ version }) };
-      const lab = new Lab({ self: 6, record, settings: { lease } }).meet().see(6, reportOf(role));
+      const lab = new Lab({ self: 6, record }).meet().see(6, reportOf(role));
       return lab.wanted('fence').map(({ askMs }) => askMs);
     };
     for (const role of ['master', 'replica'] as const)
@@ -116,7 +110,7 @@ describe('the guard of the local server', () => {
     const former = [{ monitor: M(7), server: S(7), atUnixMs: 1 }];
     const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
     const next = { order: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], former: [] };
-    const lab = Lab.healthy({ self: 7, settings: { lease } }).passHealthy(300);
+    const lab = Lab.healthy({ self: 7 }).passHealthy(300);
     lab.learn(5, groupStateOf({ version: 8, ...without }));
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.state.guard.state).to.equal('fencing');
@@ -129,7 +123,7 @@ describe('the guard of the local server', () => {
 
   it('keeps the lease of a server that is down until a command to unfence it has failed', () => {
     for (const isUnfenced of [false, true]) {
-      const lab = Lab.healthy({ self: 5, settings: { lease } });
+      const lab = Lab.healthy({ self: 5 });
       lab.grantLease();
       lab.see(5, { kind: 'refused' });
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
@@ -141,7 +135,7 @@ describe('the guard of the local server', () => {
   });
 
   it('does not unfence a server that reports itself as a replica', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
+    const lab = Lab.healthy({ self: 5 }).see(5, reportOf('replica'));
     lab.grantLease();
     expect(lab.wanted('unfence')).to.have.length(0);
     lab.see(5, reportOf('master', { isFenced: true }));
@@ -182,7 +176,7 @@ describe('the guard of the local server', () => {
   });
 
   it('keeps a replica fenced, and leaves its readers connected', () => {
-    const lab = new Lab({ self: 6, settings: { lease } }).meet().seeAll();
+    const lab = new Lab({ self: 6 }).meet().seeAll();
     const fence = lab.wanted('fence').at(-1);
     expect(fence).to.deep.equal({ ...FENCE, server: S(6), askMs: 1000, timeoutMs: 2000, keepsClients: true });
   });
@@ -198,28 +192,20 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('does not fence the master while a restarted local monitor may still get its lease back', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } });
-    lab.passWithoutVoters(400);
-    expect(lab.wanted('fence')).to.have.length(0);
-    lab.passWithoutVoters(200);
-    expect(lab.wanted('fence').length).to.be.greaterThan(0);
-  });
-
-  it('gives a restarted local monitor more time to get its lease back when leases are long', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
-    lab.passWithoutVoters(1400);
-    expect(lab.wanted('fence')).to.have.length(0);
-    lab.passWithoutVoters(200);
-    expect(lab.wanted('fence').length).to.be.greaterThan(0);
-  });
+  for (const lengthMs of [1000, 15_000]) {
+    it(`leaves the master alone for one lease of ${lengthMs} ms after a restart of its local monitor`, () => {
+      const lab = Lab.healthy({ self: 5, settings: { lease: { lengthMs, marginMs: 100 } } });
+      expect(lab.passWithoutVoters(lengthMs - 50).wanted('fence')).to.have.length(0);
+      expect(lab.passWithoutVoters(100).wanted('fence')).to.have.length(1);
+    });
+  }
 
   it('gives a fence that has waited behind others as long as it has waited', () => {
     const lab = unfencedMaster();
     lab.passWithoutVoters(500);
     lab.state.liveness.load = { lateMs: 0, backlogMs: 150, postponedMs: 0 };
-    lab.state.lease.heldUntilMs = lab.now + 60;
-    expect(lab.pass(10).wanted('fence')[0]).to.include({ timeoutMs: 150 });
+    tick(lab.state, lab.state.lease.heldUntilMs - 50);
+    expect(lab.wanted('fence')[0]).to.include({ timeoutMs: 150 });
   });
 
   it('does not stop a server that responds, although it came back without its data', () => {
@@ -231,35 +217,25 @@ describe('the guard of the local server', () => {
   });
 
   it('leaves the only master unfenced until there is a first group state, however long the other monitors take', () => {
-    const lab = new Lab({ self: 5, record: null, settings: { lease } });
+    const lab = new Lab({ self: 5, record: null });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     expect(lab.wanted('fence')).to.deep.equal([]);
     lab.see(6, reportOf('master')).pass(50);
     expect(lab.wanted('fence')[0]).to.include({ askMs: 1000, timeoutMs: 2000 });
   });
 
-  it('fences the only master without a group state when no other server responds, because its host may be partitioned', () => {
-    const lab = new Lab({ self: 5, record: null, settings: { lease } });
-    for (let n = 0; n < 9; n++) lab.pass(50).see(5, reportOf('master'));
-    expect(lab.wanted('fence')).to.deep.equal([]);
-    for (let n = 0; n < 3; n++) lab.pass(50).see(5, reportOf('master'));
-    expect(lab.wanted('fence')).to.have.length(1);
+  it('leaves a master unfenced and its watchdog armed without a group state, even if no other server responds', () => {
+    const lab = new Lab({ self: 5, record: null });
+    for (let n = 0; n < 100; n++) lab.pass(50).see(5, reportOf('master'));
+    expect([lab.wanted('fence'), watchdogCommand(lab.state)?.kind]).to.deep.equal([[], 'expire']);
   });
 
   it('leaves the only master unfenced after the first group state while its local monitor asks for the first lease', () => {
-    const lab = new Lab({ self: 5, record: null, settings: { lease } });
+    const lab = new Lab({ self: 5, record: null });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     lab.learn(6, groupStateOf());
-    lab.passWithoutVoters(400);
+    lab.passWithoutVoters(900);
     expect(lab.wanted('fence')).to.deep.equal([]);
-    lab.passWithoutVoters(200);
-    expect(lab.wanted('fence').length).to.be.greaterThan(0);
-  });
-
-  it('does not wait for a first lease twice when the monitor lost its disk and others have the group state', () => {
-    const lab = new Lab({ self: 5, record: null, settings: { lease } }).meet().seeAll();
-    lab.passWithoutVoters(400);
-    lab.learn(6, groupStateOf()).take();
     lab.passWithoutVoters(200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
@@ -317,7 +293,7 @@ describe('the guard of the local server', () => {
   });
 
   it('ignores the result of an attempt to unfence another server', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5 });
     lab.grantLease();
     expect(lab.state.guard.state).to.equal('unfencing');
     lab.performed('unfence', 6, FAILED);
@@ -337,7 +313,7 @@ describe('the watchdog of the local server', () => {
   const server = S(5);
 
   it('is armed in the step that unfences the server, and expires before the promises of the voters', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } });
+    const lab = Lab.healthy({ self: 5 });
     lab.grantLease();
     expect(lab.wanted('unfence')).to.have.length(1);
     const order = watchdogCommand(lab.state);
@@ -356,21 +332,19 @@ describe('the watchdog of the local server', () => {
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'disarm', server });
   });
 
-  it('is disarmed for a replica, and does not exist without leases', () => {
-    const replica = Lab.healthy({ self: 6, settings: { lease } });
+  it('is disarmed for a replica, and left to expire for a master whose monitor has just started', () => {
+    const replica = Lab.healthy({ self: 6 });
     expect(watchdogCommand(replica.state)).to.deep.equal({ kind: 'disarm', server: S(6) });
-    expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.equal(null);
+    expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.deep.equal({ kind: 'expire', server });
   });
 
-  it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {
+  it('stays armed when the group is removed, unless failovers are paused and the monitor has the lease', () => {
     const lab = unfencedMaster();
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('renew');
     const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
-    lab.state.record = { ...lab.state.record, groupState: { ...lab.state.record.groupState!, pause } };
+    lab.learn(6, groupStateOf({ version: 2, pause }));
     expect(watchdogCommand(lab.state)?.kind).to.equal('renew');
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('disarm');
-    const guard = { ...lab.state.guard, waivedReplicas: 1 };
-    expect(finalWatchdogCommand({ ...lab.state, guard })?.kind, 'during a full sync').to.equal('renew');
     lab.passWithoutVoters(800);
     expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });

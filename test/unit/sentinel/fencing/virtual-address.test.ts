@@ -3,8 +3,7 @@ import { inspect } from '../../../../sentinel/core.js';
 import { E, Lab, M, S, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 import { stored, vote } from '../../../kit/worlds/leadership-lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
-const settings = { lease, hasVirtualAddress: true };
+const settings = { hasVirtualAddress: true };
 type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
 
 /** The master's local monitor, whose server is about to be unfenced. */
@@ -129,7 +128,7 @@ describe('the virtual addresses of a group', () => {
 
   it('stay while a restarted local monitor asks for its lease, and are released if it gets none', () => {
     const lab = Lab.healthy({ self: 5, settings });
-    lab.passWithoutVoters(400);
+    lab.passWithoutVoters(900);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
     lab.passWithoutVoters(200);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
@@ -137,7 +136,7 @@ describe('the virtual addresses of a group', () => {
 
   it('stay while a restarted local monitor that has its lease unfences the server', () => {
     const lab = Lab.healthy({ self: 5, settings });
-    lab.passWithoutVoters(400);
+    lab.passWithoutVoters(900);
     lab.grantLease();
     lab.passWithoutVoters(200);
     expect(lab.state.guard.state).to.equal('unfencing');
@@ -145,7 +144,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are released at startup by every monitor other than the master’s local monitor', () => {
-    const lab = Lab.healthy({ self: 6, settings }).passHealthy(600);
+    const lab = new Lab({ self: 6, settings }).meet().seeAll();
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
     addressed(lab, 'releaseVirtualAddress');
     lab.take();
@@ -154,7 +153,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are neither claimed nor released in a group that has none', () => {
-    const lab = Lab.healthy({ self: 5, settings: { lease } }).passHealthy(300);
+    const lab = Lab.healthy({ self: 5 }).passHealthy(300);
     lab.grantLease();
     lab.performed('unfence', 5);
     lab.passWithoutVoters(800);
@@ -194,7 +193,7 @@ describe('the virtual addresses of a group', () => {
     expect(sent?.virtualAddressNotes).to.deep.equal([
       { kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' },
     ]);
-    const other = Lab.healthy({ self: 6, settings: { lease, hasVirtualAddress: true } });
+    const other = Lab.healthy({ self: 6, settings: { hasVirtualAddress: true } });
     other.meet({ virtualAddressNotes: sent?.virtualAddressNotes ?? [] }, {});
     expect(virtualAddressNotes(other)).to.deep.equal(['On 10.0.0.5 eth0 is down.']);
     other.meet({}, {});
@@ -236,7 +235,7 @@ describe('the virtual addresses of a group', () => {
     addressed(lab, 'releaseVirtualAddress', false);
     for (let n = 0; n < 20; n++) lab.pass(lab.state.config.switchoverTimeoutMs / 20).meet({}, {});
     expect(lab.leadership).to.equal('reverting');
-    expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), unfences: false, isReturn: true });
+    expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), isReturn: true });
     lab.performed('promote', 5);
     stored(lab);
     lab.see(5, reportOf('master', { isFenced: false })).pass(1100);

@@ -3,7 +3,7 @@ import { step, takeEffects } from '../../../../sentinel/core.js';
 import { maxLengthMs } from '../../../../sentinel/lease/lease-length.js';
 import { Lab, M, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 /** A voter that has just started. `ask` makes the master's local monitor request a lease from it several times. */
 function voter(longestLeaseMs = 1000): { lab: Lab; ask: (lengthMs: number, forMs: number) => void } {

@@ -1,18 +1,17 @@
 import { expect } from 'chai';
-import { isLocalMonitorGone } from '../../../../sentinel/lease/unfenceable.js';
+import { watchdogCommand } from '../../../../sentinel/index.js';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 const asks = (change = {}) => heartbeatOf({ lease: { lengthMs: 1000 }, ...change });
 const FENCED = reportOf('master', { isFenced: true });
 const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
 
 /** A voter that is not the local monitor, long after its start. */
-const voter = (): Lab => Lab.healthy({ self: 6, settings: { lease } }).passHealthy(1100);
+const voter = (): Lab => Lab.healthy({ self: 6 }).passHealthy(1100);
 /** A voter that promised a lease 100 ms ago, and has found the master down since. */
 const boundVoter = (): Lab => voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
 /** The master's local monitor, long after its start. */
-const localMonitor = (): Lab => Lab.healthy({ self: 5, settings: { lease } }).passHealthy(1100);
+const localMonitor = (): Lab => Lab.healthy({ self: 5 }).passHealthy(1100);
 
 describe('a voter and the lease', () => {
   it('promises a lease to the master’s local monitor if both have the same group state', () => {
@@ -63,7 +62,7 @@ describe('a voter and the lease', () => {
   });
 
   it('waits after a restart until the longest lease that it may have promised has ended', () => {
-    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 700 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 700 }) });
     lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)).to.include({ isGranted: false, freeInMs: 600 });
     lab.pass(601).hear(7, candidacy);
@@ -72,7 +71,7 @@ describe('a voter and the lease', () => {
 
   it('promises the old master of a switchover nothing after a restart, while its successor may have a lease', () => {
     const groupState = groupStateOf({ phase: 'switchover', target: S(7) });
-    const lab = Lab.healthy({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }) });
     lab.cut(7);
     expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
     expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
@@ -115,7 +114,7 @@ describe('a voter and the lease', () => {
 describe('a local monitor and the lease', () => {
   it('does not count a response to a request from before its restart', () => {
     const [former = localMonitor(), present = localMonitor()] = [0, 60_000].map((unixOffsetMs) =>
-      Lab.healthy({ self: 5, settings: { lease, unixOffsetMs } }),
+      Lab.healthy({ self: 5, settings: { unixOffsetMs } }),
     );
     const { seq } = former.state.pace;
     present.pass(500).hear(6, { kind: 'leased', seq });
@@ -131,6 +130,13 @@ describe('a local monitor and the lease', () => {
     const at = lab.state.lease.asked.get(seq)?.atMs ?? Number.NaN;
     lab.pass(50).hear(6, { kind: 'leased', seq });
     expect(lab.state.lease.heldUntilMs).to.equal(at + 900);
+  });
+
+  it('asks the voters to promise for longer than it counts, by the time that the watchdog needs to stop the server', () => {
+    const lab = Lab.healthy({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, stopMs: 4000 } } });
+    lab.pass(250).hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+    expect(lab.sent('heartbeat').at(-1)?.lease?.lengthMs).to.equal(5000);
+    expect(watchdogCommand(lab.state)).to.include({ kind: 'renew', untilMs: 250 + 900 });
   });
 
   it('votes for another monitor only when its own server is fenced, even if its lease ended long ago', () => {
@@ -183,37 +189,3 @@ function elect(lab: Lab): Lab {
   lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
   return lab.hear(7, candidacy);
 }
-
-describe('a silent local monitor', () => {
-  const silent = (ms: number): Lab => Lab.healthy({ self: 6, settings: { lease } }).pass(ms);
-  for (const [what, lab, isGone] of [
-    ['is not gone if it was heard from recently', silent(600), false],
-    ['is not gone before two leases have passed', silent(1950), false],
-    ['is gone after two leases', silent(2000), true],
-    ['is gone when its process has exited', silent(0).lose(5), true],
-    ['is not gone when only its link has closed', silent(0).cut(5), false],
-    ['is not gone when a new link was established', silent(2000).link(5), false],
-  ] as const) {
-    it(what, () => {
-      expect(isLocalMonitorGone(lab.state, S(5))).to.equal(isGone);
-    });
-  }
-
-  it('makes voters wait for a fenced master as long as for an unfenced one, because the leader may be unfencing it', () => {
-    const lab = Lab.healthy({ self: 6, settings: { lease, downAfterMs: 500 } }).lose(5);
-    const ask = (): string | undefined => {
-      const epoch = E(lab.state.record.promised + 1);
-      lab.take();
-      lab.hear(7, { kind: 'voteRequest', epoch, purpose: 'failover', groupState: null });
-      return lab.sent('vote').at(-1)?.refusal?.kind;
-    };
-    const watch = (ms: number): void => {
-      for (let left = ms; left > 0; left -= 50) lab.pass(50).hear(7, heartbeatOf()).see(5, FENCED);
-    };
-    watch(2800);
-    expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'fenced' });
-    expect(ask()).to.equal('masterUnfenceable');
-    watch(500);
-    expect(ask()).to.equal(undefined);
-  });
-});

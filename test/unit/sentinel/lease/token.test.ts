@@ -5,7 +5,7 @@ import { World } from '../../../../tools/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { startFenced, restartMonitors } from '../../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 0 };
+const lease = { lengthMs: 500, marginMs: 100 };
 
 describe('fencing tokens', () => {
   let world: World;

@@ -20,7 +20,7 @@ import {
 import { isPresent } from '../../../../sentinel/members/members.js';
 import { E, M, S, groupStateOf, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 const LOAD = { lateMs: 0, backlogMs: 0, postponedMs: 0 };
 const ASKS = { lease: { lengthMs: 1000 } };
 
@@ -130,10 +130,14 @@ describe('the local monitor of several masters', () => {
     expect(ends(holder().pass(400).ack(0).pass(100))).to.deep.equal([250 + 900, 250 + 900]);
   });
 
-  it('does not count itself for a group in which it has voted since', () => {
+  it('does not count itself for a group in which it has promised a later epoch since', () => {
     const monitor = holder();
-    const state = monitor.group(0);
-    state.record = { ...state.record, promised: E(2), votedFor: M(7) };
+    const [heard, action] = [
+      { seq: monitor.liveness.seq, agoMs: 0 },
+      { kind: 'hold', server: S(5), timeoutMs: 100 },
+    ] as const;
+    monitor.hear(0, { kind: 'actionRequest', epoch: E(2), seq: 1, heard, withinMs: 1000, action });
+    expect(monitor.group(0).record.promised).to.equal(2);
     expect(ends(monitor.pass(250).ack(0))).to.deep.equal([900, 250 + 900]);
   });
 

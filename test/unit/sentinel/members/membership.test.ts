@@ -7,7 +7,6 @@ import { World } from '../../../../tools/simulator/world/world.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const FORMER = { monitor: M(7), server: S(7), atUnixMs: 1_767_225_600_000 };
 
 /** The members are 5, 6 and 7, and 8 is being added. */
@@ -105,10 +104,8 @@ describe('a candidate that learns of other voters', () => {
 
   it('asks those voters, in a new epoch', () => {
     const lab = learning(1);
-    expect(lab.leadership).to.equal('idle');
-    lab.askOrder(5, 7, 6).pass(1);
-    expect(lab.state.leadership).to.include({ epoch: 3 });
-    expect(lab.emitted()).to.include('leaderElected');
+    const elected = lab.wanted('event').flatMap(({ event }) => (event.kind === 'leaderElected' ? event.epoch : []));
+    expect(elected).to.deep.equal([3]);
   });
 });
 
@@ -156,7 +153,7 @@ describe('a leader that changes the members', () => {
 
 describe('a voter that promised a lease', () => {
   const promised = (): Lab =>
-    Lab.healthy({ self: 6, settings: { lease } })
+    Lab.healthy({ self: 6 })
       .passHealthy(1100)
       .hear(5, heartbeatOf({ lease: { lengthMs: 1000 } }));
 
@@ -189,7 +186,7 @@ describe('a voter that promised a lease', () => {
   });
 
   it('stores no change of voters while a lease from before its restart may still run', () => {
-    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 1000 }), settings: { lease } });
+    const lab = Lab.healthy({ self: 6, record: recordOf({ longestLeaseMs: 1000 }) });
     lab.hearWrite(5, joint());
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
   });
@@ -197,7 +194,7 @@ describe('a voter that promised a lease', () => {
 
 describe('a removed host', () => {
   const removed = (settings: Partial<CoreConfig> = {}): Lab =>
-    Lab.healthy({ self: 7, settings: { lease, ...settings } }).learn(5, without7());
+    Lab.healthy({ self: 7, settings: { ...settings } }).learn(5, without7());
 
   it('reports its removal, and the command that adds it again', () => {
     const lab = removed();
@@ -269,7 +266,7 @@ function majorities<T>(all: readonly T[]): readonly (readonly T[])[] {
 
 describe('a change of the members after the lease was shortened', () => {
   it('waits for restarted voters, which are bound by the longer lease on their disks', () => {
-    const leaseOf = (lengthMs: number) => ({ lease: { lengthMs, marginMs: 100, unfenceableMs: 3000 } });
+    const leaseOf = (lengthMs: number) => ({ lease: { lengthMs, marginMs: 100 } });
     const world = new World({ monitors: 4, servers: 4, settings: leaseOf(5000) });
     world.run(3000);
     for (const n of [5, 6, 7, 8]) world.reconfigure(n, leaseOf(3000));

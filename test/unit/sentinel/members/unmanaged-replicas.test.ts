@@ -3,8 +3,6 @@ import { requiredReplicas } from '../../../../sentinel/members/unmanaged-replica
 import { notesOf } from '../../../../sentinel/show/notes.js';
 import { Lab, S, reportOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
-
 describe('replicas of the master that are not members', () => {
   for (const [what, named, counted, minHealthyReplicas, required, unmanaged] of [
     ['are absent', [6, 7], [6, 7], 1, 1, []],
@@ -14,7 +12,7 @@ describe('replicas of the master that are not members', () => {
     ['are only reported if it requires none', [6, 7, 8], [6, 7, 8], 0, 0, [8]],
   ] as const) {
     it(what, () => {
-      const lab = Lab.healthy({ self: 5, settings: { lease, minHealthyReplicas } });
+      const lab = Lab.healthy({ self: 5, settings: { minHealthyReplicas } });
       lab.see(5, reportOf('master', { replicas: named.map(S), countedReplicas: counted.map(S) }));
       expect(requiredReplicas(lab.state)).to.equal(required);
       const reported = notesOf(lab.state).flatMap((note) => (note.kind === 'unmanagedReplicas' ? note.replicas : []));

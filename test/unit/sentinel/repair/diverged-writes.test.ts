@@ -3,7 +3,6 @@ import type { Input } from '../../../../sentinel/model/input.js';
 import type { Position, ServerReport } from '../../../../sentinel/model/report.js';
 import { Lab, M, S, at, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
-const LEASE = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };
 /** Server 5 is the master in the group state. It replaced server 6 at offset 1000. */
 const MASTER = reportOf('master', { position: at(2000, 'h1', { lineage: 'h0', forkOffset: 1000 }) });
 const returned = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport =>
@@ -14,7 +13,7 @@ const DIVERGED = returned(at(1017));
 
 /** Monitor `self` sees server 6 come back. If it is the local monitor of that server, it has fenced it. */
 function afterReturn(report: ServerReport, self = 6): Lab {
-  const lab = Lab.healthy({ self, settings: LEASE });
+  const lab = Lab.healthy({ self });
   lab.see(5, MASTER).passHealthy(600);
   if (self === 6) lab.performed('fence', 6);
   lab.take();
@@ -74,7 +73,7 @@ describe('saving the diverged writes of a returning server', () => {
         { lineage: 'h0', forkOffset: 1000 },
       ];
       const views = [viewOf(S(5), { role: 'master', follows: null, position: at(3000, 'h2', latest, first) })];
-      const lab = Lab.healthy({ self: 6, settings: LEASE }).meet({ views });
+      const lab = Lab.healthy({ self: 6 }).meet({ views });
       lab.see(5, reportOf('master', { position: at(3000, 'h2', latest) })).passHealthy(600);
       lab.performed('fence', 6);
       lab
@@ -87,7 +86,7 @@ describe('saving the diverged writes of a returning server', () => {
   }
 
   it('lineages are compared only when the server is fenced', () => {
-    const lab = Lab.healthy({ self: 6, settings: LEASE }).see(5, MASTER).passHealthy(100);
+    const lab = Lab.healthy({ self: 6 }).see(5, MASTER).passHealthy(100);
     lab.see(6, returned(at(900), { isFenced: false }));
     lab.passHealthy(1000);
     expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
@@ -133,13 +132,6 @@ describe('saving the diverged writes of a returning server', () => {
       expect(lab.wanted('saveDivergedWrites')).to.have.length(isFenced ? 0 : 1);
     });
   }
-
-  it('the server follows immediately when leases are disabled', () => {
-    const lab = Lab.healthy({ self: 6, settings: { lease: null } }).see(5, MASTER);
-    lab.see(6, DIVERGED).passHealthy(1200);
-    expect(lab.wanted('follow')).to.have.length(1);
-    expect(lab.wanted('saveDivergedWrites')).to.deep.equal([]);
-  });
 
   it('a failure is reported once and shown in the status, and the copy is repeated after ten seconds', () => {
     const lab = afterReturn(DIVERGED).performed('saveDivergedWrites', 6, FULL).passHealthy(9000);

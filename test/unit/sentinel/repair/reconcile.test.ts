@@ -33,7 +33,10 @@ describe('reconciling servers', () => {
   });
 
   it('an old master that came back is turned into a replica', () => {
-    const lab = Lab.healthy({ self: 6 }).see(6, reportOf('master')).passHealthy(510);
+    const lab = Lab.healthy({ self: 6 })
+      .performed('fence', 6)
+      .see(6, reportOf('master', { isFenced: true }))
+      .passHealthy(510);
     expect(lab.wanted('follow')).to.have.length(1);
     expect(lab.emitted()).to.include('serverDemoted');
   });

@@ -4,17 +4,17 @@ import { writableServers } from '../../../../tools/simulator/model/group-health.
 import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
 import { Lab, S, at, recordOf, reportOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1500, marginMs: 150, unfenceableMs: 3000 };
-const unleased: WorldOptions = { settings: { lease: null, minHealthyReplicas: 0 } };
+const lease = { lengthMs: 1500, marginMs: 150 };
+const disarmed: WorldOptions = { settings: { lease, minHealthyReplicas: null, isWatchdogOff: true } };
 const pause = { forMs: 60_000, untilUnixMs: 60_000, reason: 'new disks' };
 
 /** Groups, and what is wrong with them when the forecast is made. */
 const GROUPS: readonly (readonly [what: string, options: WorldOptions, trouble: (world: World) => void])[] = [
   ['a healthy group', {}, () => undefined],
-  ['a group without leases', unleased, () => undefined],
+  ['a group without a watchdog', disarmed, () => undefined],
   ['two servers and an arbiter', { servers: 2 }, () => undefined],
   ['a group with a dead monitor', {}, (world) => world.kill(6)],
-  ['a group with a dead monitor and without leases', unleased, (world) => world.kill(6)],
+  ['a master with neither a monitor nor a watchdog', disarmed, (world) => world.kill(5)],
   ['a group with a dead replica', {}, (world) => world.killServer(6)],
   ['a group with a replica of priority 0', {}, (world) => Object.assign(world.server(6), { priority: 0 })],
   ['a master whose monitor is dead', {}, (world) => world.kill(5)],
@@ -81,7 +81,7 @@ function begin(options: WorldOptions, trouble: (world: World) => void): World {
   const world = new World({
     settings: { lease, minHealthyReplicas: null },
     prepare: ({ servers }) => {
-      if (options.settings?.lease === null || servers.size < 3) return;
+      if (servers.size < 3) return;
       for (const server of servers.values()) Object.assign(server, { replicaRule: { minReplicas: 1, withinMs: 1000 } });
     },
     ...options,

@@ -2,11 +2,9 @@ import { expect } from 'chai';
 import type { World } from '../../../../tools/simulator/world/world.js';
 import { formedWorld } from '../../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-
 describe('events about persistent conditions', () => {
   let world: World;
-  beforeEach(() => void (world = formedWorld({ settings: { lease } }, 2000)));
+  beforeEach(() => void (world = formedWorld({}, 2000)));
   const reportedBy = (n: number): readonly string[] =>
     world.log.flatMap((line) => new RegExp(`^\\d+ 10.0.0.${n} (writes-\\w+|pause-ended)`).exec(line)?.[1] ?? []);
 

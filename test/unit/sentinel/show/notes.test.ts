@@ -12,7 +12,11 @@ const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null 
 describe('the notes below the table', () => {
   const rows: readonly [string, () => Lab, readonly string[]][] = [
     ['nothing, when the group is healthy', () => Lab.healthy(), []],
-    ['a slow unfence', () => refusing(null).meet({ isUnfencing: true }), ['its local monitor is still unfencing it']],
+    [
+      'a slow unfence',
+      () => refusing(null).meet({ heldMs: null, isUnfencing: true }),
+      ['its local monitor is still unfencing it'],
+    ],
     ['the fault of a server', () => Lab.healthy().see(6, FAULTY), ['status 503']],
     ['no fault of a server that has exited since', () => Lab.healthy().see(6, FAULTY).see(6, { kind: 'refused' }), []],
     ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
@@ -47,7 +51,6 @@ describe('the notes below the table', () => {
       () => peersReport({ role: 'master', refusal: 'cannot-save', isDown: true, evidence: 'refused' }),
       [],
     ],
-    ['a master that was fenced by hand', () => peersReport({ evidence: 'fenced' }), ['it was fenced manually']],
     [
       'only that this host is not a member, if it is not',
       () => Lab.healthy({ self: 9 }).lose(7),
@@ -116,9 +119,7 @@ function newcomer(): Lab {
 
 /** The master's local monitor has no lease, and reports why. */
 function refusing(obstacle: string | null): Lab {
-  return Lab.healthy({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } }).meet({
-    obstacle,
-  });
+  return Lab.healthy().meet({ heldMs: null, obstacle });
 }
 
 /** Both peers report this view of the master. */

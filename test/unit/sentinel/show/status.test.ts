@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
 import { inspect } from '../../../../sentinel/index.js';
-import type { Evidence, View } from '../../../../sentinel/model/message.js';
+import type { Evidence, Heartbeat, View } from '../../../../sentinel/model/message.js';
 import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { statusText } from '../../../../src/texts/status-text.js';
@@ -44,6 +44,7 @@ function fewReplicas(): Lab {
 function replaced(): Lab {
   const failed = { server: S(5), by: M(6), atUnixMs: 0 };
   const lab = new Lab({
+    self: 7,
     record: recordOf({ groupState: groupStateOf({ master: S(6), failed }) }),
     settings: { rejoin: 'manual' },
   });
@@ -56,8 +57,8 @@ function replaced(): Lab {
 /** The time that `ts` needs to start. */
 const TS_STARTS_MS = 150;
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
-const leased = (): Lab => Lab.healthy({ settings: { lease } });
+/** The master's local monitor has not unfenced it. */
+const fenced = (beat: Partial<Heartbeat> = {}): Lab => Lab.healthy().meet({ heldMs: null, ...beat });
 
 describe('the status of a server', () => {
   it("is the engine's own status instead of ok, on every monitor that hears from its local monitor", () => {
@@ -92,16 +93,11 @@ describe('the status of a server', () => {
     ['claims master', 7, () => Lab.healthy({ self: 7 }).see(7, reportOf('master', { isRestored: true }))],
     ['down (crash-loop)', 5, () => peersReport({ isDown: true, evidence: 'crash-loop' })],
     ['suspect (crash-loop)', 5, () => Lab.healthy().meet({ abandonment: 'crash-loop' })],
-    ['refuses writes (unfence failed)', 5, () => leased().meet({ unfenceFailure: 'ENOSPC' })],
-    ['refuses writes (fenced)', 5, () => peersReport({ role: 'master', evidence: 'fenced' })],
-    ['refuses writes (unfencing)', 5, () => leased().meet({ isUnfencing: true })],
-    ['refuses writes (no lease)', 5, leased],
-    [
-      'refuses writes (loading)',
-      5,
-      () => leased().meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
-    ],
-    ['refuses writes (no permission)', 5, () => leased().meet({ obstacle: 'NOPERM' })],
+    ['refuses writes (unfence failed)', 5, () => fenced({ unfenceFailure: 'ENOSPC' })],
+    ['refuses writes (unfencing)', 5, () => fenced({ isUnfencing: true })],
+    ['refuses writes (no lease)', 5, fenced],
+    ['refuses writes (loading)', 5, () => fenced({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] })],
+    ['refuses writes (no permission)', 5, () => fenced({ obstacle: 'NOPERM' })],
     ['refuses writes (cannot save)', 5, () => peersReport({ role: 'master', refusal: 'cannot-save' })],
     ['refuses writes (locked)', 5, () => peersReport({ role: 'master', refusal: 'locked' })],
     ['refuses writes (stalled)', 5, () => peersReport({ role: 'master', refusal: 'stalled' })],
@@ -109,7 +105,8 @@ describe('the status of a server', () => {
     ['refuses writes (misconfigured)', 5, () => peersReport({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => peersReport({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
-    ['unfenceable', 5, () => leased().lose(5)],
+    ['unfenceable', 5, () => Lab.healthy().lose(5)],
+    ['unfenceable', 5, () => Lab.healthy({ record: recordOf({ groupState: groupStateOf({ isDisarmed: true }) }) })],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
     [
       'sync lost',

@@ -21,6 +21,7 @@ const far: HealthContext = {
   lease: 'none',
   usualMs: 0,
   firstLeaseMs: 0,
+  orphanedMs: 0,
   hasLostData: false,
 };
 const slowDisks: HealthContext = { ...far, firstLeaseMs: 3000 };

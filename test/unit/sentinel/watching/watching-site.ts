@@ -38,7 +38,7 @@ export class WatchingSite {
   restart(self: MonitorId, { keepsLinks } = { keepsLinks: false }): void {
     const config = smallGroup({ self, servers: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], downAfterMs: 1000 });
     const liveness = createLiveness({ now: this.#now, unixOffsetMs: 0 });
-    this.#watches.set(self, createWatch({ ...config, lease: null }, this.#now, liveness));
+    this.#watches.set(self, createWatch(config, this.#now, liveness));
     const others = [...this.#watches.keys()].filter((monitor) => monitor !== self);
     for (const other of others) {
       if (!keepsLinks) this.feed(other, { kind: 'linked', peer: self });
