@@ -6,15 +6,19 @@ import {
   create,
   deadline,
   healthyReport,
+  isLinkMessage,
   monitorId,
+  renew,
   serverId,
   smallGroup,
   step,
+  stepLiveness,
   takeEffects,
   tick,
   type Effect,
   type GroupEvent,
   type Input,
+  type LivenessInput,
   type Message,
   type MonitorId,
   type ProbeResult,
@@ -49,8 +53,8 @@ const GROUP = 'warm-up';
 const [A, B, C] = [serverId('a:6379'), serverId('b:6379'), serverId('c:6379')];
 const SERVERS = [A, B, C];
 const VOTERS = ['a:26379', 'b:26379', 'c:26379'].map(monitorId);
-const LEASE = { lengthMs: 1000, marginMs: 100 };
 const POSITION = { lineage: GROUP, offset: 1, ancestors: [] };
+const DONE = { isDone: true, position: POSITION } as const;
 /** In model time. A round needs a fraction of it. */
 const TIMEOUT_MS = 5000;
 
@@ -83,7 +87,7 @@ class ModelGroup {
 
   constructor() {
     for (const [seed, self] of VOTERS.entries()) {
-      const config = smallGroup({ self, voters: VOTERS, servers: SERVERS, lease: LEASE, minHealthyReplicas: null });
+      const config = smallGroup({ self, voters: VOTERS, servers: SERVERS, minHealthyReplicas: null });
       this.#monitors.set(self, { state: create(config, { seed, now: 0, record: null }), inputs: [] });
     }
   }
@@ -112,11 +116,26 @@ class ModelGroup {
 
   #step({ state, inputs }: ModelMonitor): readonly string[] {
     const { self } = state.config;
-    if (inputs.length > 0) step(state, inputs.splice(0), this.#now);
+    const own = inputs.splice(0).filter((input) => {
+      if (input.kind === 'linked') this.#stepLinks(state, input);
+      if (input.kind !== 'received' || !isLinkMessage(input.message)) return true;
+      this.#stepLinks(state, { ...input, message: input.message });
+      return false;
+    });
+    this.#stepLinks(state, null);
+    if (own.length > 0) step(state, own, this.#now);
     else if (this.#now >= deadline(state)) tick(state, this.#now);
     const effects = takeEffects(state);
     inputs.push(...effects.flatMap((effect) => this.#perform(self, effect) ?? []));
     return effects.flatMap((effect) => (effect.kind === 'event' ? textOf(self, effect.event) : []));
+  }
+
+  /** A leader can ask a local monitor to promote its server only if it has that monitor's link heartbeats. */
+  #stepLinks(state: State, input: LivenessInput | null): void {
+    for (const effect of stepLiveness(state.liveness, input, this.#now)) {
+      if (effect.kind === 'send') this.#send(state.config.self, effect.to, effect.message);
+      if (effect.kind === 'renewed') renew(state);
+    }
   }
 
   /** Returns the result, if the effect has one. */
@@ -124,13 +143,17 @@ class ModelGroup {
     if (effect.kind === 'send') this.#send(self, effect.to, effect.message);
     if (effect.kind === 'link') return { kind: 'linked', peer: effect.peer };
     if (effect.kind === 'persist') return { kind: 'persisted', record: effect.record };
+    if (effect.kind === 'performFor') {
+      this.#perform(self, effect.action);
+      return { kind: 'performedFor', requester: effect.requester, server: effect.action.server, result: DONE };
+    }
     if (!('server' in effect) || effect.kind === 'detach' || effect.kind === 'inspect') return null;
     const { kind, server } = effect;
     if (kind === 'probe') return { kind: 'probed', server, result: this.#probe(server) };
     if (kind === 'promote' || kind === 'follow') this.#upstreams.set(server, kind === 'follow' ? effect.master : null);
     if (kind === 'fence') this.#unfenced.delete(server);
     if (kind === 'unfence') this.#unfenced.add(server);
-    return { kind: 'performed', action: kind, server, result: { isDone: true, position: POSITION } };
+    return { kind: 'performed', action: kind, server, result: DONE };
   }
 
   #send(from: MonitorId, to: MonitorId, message: Message): void {
