@@ -46,7 +46,7 @@ export function beginSmallWorld(
   const world: SmallWorld = {
     now: 0,
     monitors: new Map(HOSTS.map((n) => [monitorOf(n), newMonitor(monitorOf(n))] as const)),
-    servers: new Map(HOSTS.map((n) => [serverOf(n), newServer(n)] as const)),
+    servers: new Map(HOSTS.map((n) => [serverOf(n), newServer(n, rules)] as const)),
     links: new Map(),
     cutOff: new Set(),
     facts: new Map(),
@@ -79,10 +79,10 @@ function newMonitor(id: MonitorId): SmallMonitor {
   return { id, state: null, disk: RECORD, pipeline: newPipeline(), probes: [], action: null };
 }
 
-function newServer(n: (typeof HOSTS)[number]): SmallServer {
+function newServer(n: (typeof HOSTS)[number], rules: ReadonlySet<BreakableRule>): SmallServer {
   const position = { lineage: 'h0', offset: 1000, ancestors: [] };
   // The previous run of its monitor has left the master's watchdog armed.
-  const closesAtMs = n === 5 ? LEASE.lengthMs - LEASE.marginMs : Number.POSITIVE_INFINITY;
+  const closesAtMs = n === 5 && !rules.has('watchdog') ? LEASE.lengthMs - LEASE.marginMs : Number.POSITIVE_INFINITY;
   const common = { id: serverOf(n), isUp: true, isFenced: false, closesAtMs, position };
   return n === 5 ? { ...common, role: 'master', master: null } : { ...common, role: 'replica', master: serverOf(5) };
 }

@@ -182,7 +182,11 @@ function failoverTimeoutMs(
 
 function faultsOf(world: World, conditions: Conditions, master: number | undefined): readonly Fault[] {
   const { diskMs, diskJitterMs, missing, ...network } = conditions;
-  const lost = [...world.hosts.values()].find(({ n }) => n !== master)?.n ?? 0;
+  const others = [...world.hosts.values()].map(({ n }) => n).filter((n) => n !== master);
+  const successors = [...world.servers.values()].filter(({ n, priority }) => n !== master && priority !== 0);
+  // Only its own monitor can promote a server, so the last possible successor keeps that.
+  const isDispensable = (n: number): boolean => missing !== 'monitor' || successors.some((each) => each.n !== n);
+  const lost = others.find(isDispensable) ?? others[0] ?? 0;
   const faults: Fault[] = [
     { kind: 'slowDisks', ms: diskMs, jitterMs: diskJitterMs },
     { kind: 'network', ...network, duplicatePerMille: 0 },
