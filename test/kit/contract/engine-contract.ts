@@ -37,7 +37,7 @@ export interface EngineFixture {
 }
 
 const TIMEOUT_MS = 5000;
-const PROMOTE = { timeoutMs: TIMEOUT_MS, unfences: true };
+const PROMOTE = { timeoutMs: TIMEOUT_MS };
 
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {
   const { timers = systemTimers } = fixture;
@@ -246,6 +246,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       });
       done(await toMaster.follow(replica.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
       done(await toReplica.promote(PROMOTE));
+      done(await toReplica.unfence({ timeoutMs: TIMEOUT_MS }));
       done(await toMaster.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
       expect(await waiting).to.equal(false);
       expect(await replica.has('before')).to.equal(true);

@@ -36,17 +36,17 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       expect(await master.write('after')).to.equal(true);
     });
 
-    it('is active before a server that is promoted fenced can accept a write', async () => {
+    it('is active before a promoted server can accept a write', async () => {
       const master = await fixture.startMaster();
       const replica = await fixture.startReplica(master);
       const toReplica = attach(replica.id);
       await waitFor('the replica is linked', async () => {
         return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
       });
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS }));
       expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
       expect(await replica.write('early')).to.equal(false);
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, unfences: true }));
+      done(await toReplica.unfence({ timeoutMs: TIMEOUT_MS }));
       expect(await replica.write('late')).to.equal(true);
     });
 

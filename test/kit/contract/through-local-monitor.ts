@@ -11,6 +11,7 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 import { coreHostOf } from '../monitor/core-host.js';
+import { idleFencer } from '../monitor/idle-fencer.js';
 import { LedGroup } from '../../../src/monitor/group.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
@@ -50,8 +51,7 @@ function askedServer(engine: Engine, server: ServerId): EngineServer {
     unfence: (options) => near.unfence(options),
     onConnectionLost: (listener) => near.onConnectionLost(listener),
     onProcess: (listener) => near.onProcess?.(listener),
-    promote: ({ timeoutMs, unfences, isReturn = false }) =>
-      ask({ kind: 'promote', server, unfences, isReturn }, timeoutMs),
+    promote: ({ timeoutMs, isReturn = false }) => ask({ kind: 'promote', server, isReturn }, timeoutMs),
     follow: (master, { keepsClients, timeoutMs }) => ask({ kind: 'follow', server, master, keepsClients }, timeoutMs),
     hold: (forMs, timeoutMs) => ask({ kind: 'hold', server, timeoutMs: forMs }, timeoutMs),
     resume: ({ disconnectsClients, timeoutMs }) => ask({ kind: 'resume', server, disconnectsClients }, timeoutMs),
@@ -85,7 +85,7 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
     record: null,
     seed: 1,
     engine,
-    fencer: null,
+    fencer: idleFencer(),
     lostAndFound: null,
     mover: null,
     timers,

@@ -44,6 +44,8 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   noMaster: { servers: [server] },
   mastersElected: { masters: [] },
   powerFenceAwaited: { target: server, master: server },
+  masterNotStopped: { master: server, forceCandidate: server },
+  masterUnstoppable: { master: server, hasLocalMonitor: true },
   promotionUnderway: { target: server, master: server },
   onlyServerDown: { server },
   noSuccessor: {

@@ -58,7 +58,6 @@ const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
   unfencing: { cause: 'unfencing' },
   loading: { cause: 'loading' },
-  fenced: { cause: 'fenced' },
   'no-permission': { cause: 'no-permission', reason: 'NOPERM' },
   'unfence-failed': { cause: 'unfence-failed', reason: 'ENOSPC' },
   'cannot-save': { cause: 'cannot-save' },

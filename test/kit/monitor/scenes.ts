@@ -34,7 +34,7 @@ export function play(group: string, { master, servers = 3, fault, settings = {} 
   const unixOffsetMs = NOW_UNIX_MS - HEALTHY_MS - SINCE_MS;
   const { world, events: told } = createRecordingWorld(group, {
     servers,
-    settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 5000 } },
+    settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500 } },
   });
   world.run(HEALTHY_MS / 2);
   if (master !== undefined) {

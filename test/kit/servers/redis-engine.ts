@@ -6,7 +6,7 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 
 export const TIMEOUT_MS = 5000;
-export const PROMOTE = { timeoutMs: TIMEOUT_MS, unfences: true };
+export const PROMOTE = { timeoutMs: TIMEOUT_MS };
 
 type Options = Partial<RedisEngineOptions> & { readonly minReplicas?: number };
 

@@ -2,11 +2,10 @@
 
 import type { ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
 
-/** Worlds of any size, with leases. */
+/** Worlds of any size. */
 export const ANY_WORLD: ScenarioOptions = {
   monitors: null,
   servers: null,
   hasArbiters: false,
-  hasLeases: true,
   hasExcessiveDrift: false,
 };

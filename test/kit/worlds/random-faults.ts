@@ -69,7 +69,7 @@ export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
 
 /** Runs the plan in a new world, and then ends all faults. */
 export function runPlan(plan: FaultPlan, options: WorldOptions, isTraced = false): World {
-  const world = new World({ watch: CORE_CHECKERS, ...options, seed: plan.seed });
+  const world = new World({ watch: LEASE_CHECKERS, ...options, seed: plan.seed });
   if (isTraced) world.trace = [];
   world.run(500);
   for (const [index, { fault, thenMs }] of plan.events.entries()) {

@@ -18,9 +18,11 @@ function stopStandby({ server }: PostgresLabHost): Promise<string> {
 }
 
 describe('PostgreSQL with acknowledgements: 1', () => {
-  // The watchdog would stop a master without its monitor, and so hide what the witnesses do.
+  // The watchdog would stop a master without its monitor, and so hide what the witnesses do. A failover then needs a
+  // power fence, so this one only claims to work.
+  const power_fence = { command: ['true', '{host}'], check: ['true'] };
   usePostgresLab(
-    { group: { watchdog: false }, postgres: { acknowledgements: 1 } },
+    { group: { watchdog: false, power_fence }, postgres: { acknowledgements: 1 } },
     (opened, found) => ([lab, master] = [opened, found]),
   );
   beforeEach(() => lab.startWriters(master, { isHostile: false }));

@@ -159,7 +159,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   };
 }
 
-/** With leases a promotion never unfences a server; the local monitor does that afterwards. */
+/** Passes a token with each unfence, and waits until the server has heard that it may work. */
 function asLocalMonitor(server: EngineServer, started: Started): EngineServer {
   const heard = async (result: ActionResult): Promise<ActionResult> => {
     if (result.isDone && answered(await server.probe(TIMEOUT_MS)).isFenced === false) await started.opened();
@@ -170,10 +170,6 @@ function asLocalMonitor(server: EngineServer, started: Started): EngineServer {
     ...server,
     unfence,
     resume: async (options) => heard(await server.resume(options)),
-    promote: async (options) => {
-      const result = await server.promote({ ...options, unfences: false });
-      return result.isDone && options.unfences ? unfence(OPEN) : result;
-    },
   };
 }
 

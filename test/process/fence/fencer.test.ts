@@ -92,7 +92,7 @@ describe('the fencer', () => {
       'min-replicas-to-write 2',
       'min-replicas-max-lag 5',
     );
-    done(await toServer.promote({ timeoutMs: TIMEOUT_MS, unfences: false }));
+    done(await toServer.promote({ timeoutMs: TIMEOUT_MS }));
     expect(await limitsOf(server)).to.equal('1000000/5');
     done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('2/5');
@@ -136,18 +136,19 @@ describe('the fencer', () => {
 
   for (const [title, limits, { reply = 'done', lines = [] }] of [
     ['waives a replica under the packet filter', '1/13', {}],
-    ['waives no replica if the packet filter could not be armed', '2/13', { reply: 'failed no nft' }],
+    ['waives no replica of a disarmed master whose packet filter does not work', '2/13', { reply: 'failed no nft' }],
     ['waives no replica of a server with a Unix socket', '2/13', { lines: ['unixsocket local.sock'] }],
   ] as [string, string, { reply?: string; lines?: string[] }][]) {
     it(title, async () => {
       const server = await freshRedis(...lines);
       bed.options = { watchdogs: [watchdogOf(server, reply)] };
       const { fencer } = await bed.start(server);
+      const options = reply === 'done' ? {} : ({ isDisarmed: true } as const);
       fencer.require(2, 1);
-      done(await fencer.unfence(server.id, TIMEOUT_MS));
+      done(await fencer.unfence(server.id, TIMEOUT_MS, options));
       expect(await limitsOf(server)).to.equal(limits);
       fencer.require(2, 0);
-      done(await fencer.unfence(server.id, TIMEOUT_MS));
+      done(await fencer.unfence(server.id, TIMEOUT_MS, options));
       expect(await limitsOf(server)).to.equal('2/13');
     });
   }

@@ -9,7 +9,7 @@ import { S } from '../../kit/worlds/lab.js';
 import { plans, runs, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { startFenced, switchOverTo6 } from '../../kit/worlds/world-steps.js';
 
-const settings = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 }, hasTokens: true } as const;
+const settings = { lease: { lengthMs: 1000, marginMs: 100 }, hasTokens: true } as const;
 
 function healthyGroup(seed = 1) {
   const answers = new Map<string, string>();
@@ -17,7 +17,7 @@ function healthyGroup(seed = 1) {
     onEffect: (_, effect) => void (effect.kind === 'answer' && answers.set(effect.id, effect.outcome.kind)),
   });
   const watch = [...LEASE_CHECKERS, watchAnswers];
-  const world = new World({ seed, settings, hasWatchdog: true, watch });
+  const world = new World({ seed, settings, watchdog: 'filter', watch });
   startFenced(world);
   world.run(3000);
   const read = (n: number) => world.host(n).state?.record.groupState?.checkpoint ?? null;

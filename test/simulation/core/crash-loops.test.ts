@@ -7,7 +7,7 @@ import { noteText } from '../../../src/texts/notes.js';
 import { S } from '../../kit/worlds/lab.js';
 import { startFenced } from '../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 describe('a master in a crash loop', () => {
   it('is replaced when confirm_delay has passed since its first crash', () => {

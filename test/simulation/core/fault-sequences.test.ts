@@ -247,7 +247,7 @@ function healthyWorld(hosts = 3): World {
     quorum: null,
     maxLagBytes: 1_048_576,
     downAfterMs: 5000,
-    lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 11_000 },
+    lease: { lengthMs: 5000, marginMs: 500 },
   };
   const world = new World({ monitors: hosts, servers: hosts, settings, watch: LEASE_CHECKERS });
   startFenced(world);

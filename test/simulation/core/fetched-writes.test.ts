@@ -4,15 +4,13 @@ import { writableServers } from '../../../tools/simulator/model/group-health.js'
 import type { World } from '../../../tools/simulator/world/world.js';
 import { formedWorld } from '../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const [COMMON, FETCHED] = [5000, 100];
 
 // The source and the successor each begin a lineage, and Redis names only the nearest ancestor of its own.
 describe('a successor that has fetched the writes of another replica', () => {
-  for (const [what, settings, doesLeaderDie] of [
-    ['with leases', { lease }, false],
-    ['without leases', {}, false],
-    ['if the leader dies before it learns of the promotion', {}, true],
+  for (const [what, doesLeaderDie] of [
+    ['if the leader lives', false],
+    ['if the leader dies before it learns of the promotion', true],
   ] as const) {
     it(`is not taken for a master that has lost its data, ${what}`, () => {
       const alarms: string[] = [];
@@ -28,8 +26,10 @@ describe('a successor that has fetched the writes of another replica', () => {
         if (!isLeaderDoomed || leader === undefined || world.server(6).role !== 'master') return;
         isLeaderDoomed = false;
         world.kill(leader);
+        // Only its own monitor can unfence the successor.
+        world.scheduler.later(100, () => world.start(leader));
       };
-      const world: World = formedWorld({ settings, afterEvent, watch: [() => ({ onEffect })] });
+      const world: World = formedWorld({ afterEvent, watch: [() => ({ onEffect })] });
       world.server(7).priority = 0;
       world.write(world.server(5), COMMON);
       world.run(3000);

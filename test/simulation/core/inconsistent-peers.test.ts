@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, heartbeatOf, recordOf, groupStateOf, viewOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, heartbeatOf, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { inFailover } from '../../kit/worlds/leadership-lab.js';
-
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('a monitor whose peers were restored from a backup, copied or misconfigured', () => {
   it('does not adopt the group state of another group, and notifies the operator', () => {
@@ -82,14 +80,9 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.notes().join()).to.include(`${M(7)} is ignored: it reported the implausible epoch 900000000000000`);
   });
 
-  it('asks for no lease when it cannot log in to its server, and the others treat that master as unfenceable', () => {
-    const lockedOut = new Lab({ self: 5, settings: { lease } }).meet();
+  it('asks for no lease when it cannot log in to its server', () => {
+    const lockedOut = new Lab({ self: 5 }).meet();
     lockedOut.see(5, { kind: 'faulty', fault: 'wrong-password', detail: 'WRONGPASS' }).pass(2000);
     expect(lockedOut.sent('heartbeat').at(-1)?.lease).to.equal(null);
-    const views = [viewOf(S(5), { role: null, fault: 'wrong-password' })];
-    const other = Lab.healthy({ self: 6, settings: { lease } });
-    expect(other.state.unfenceableSinceMs).to.equal(null);
-    other.meet({ views }).pass(10);
-    expect(other.state.unfenceableSinceMs).to.be.a('number');
   });
 });

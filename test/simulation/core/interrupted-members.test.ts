@@ -9,7 +9,7 @@ import {
 } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
-import { CORE_CHECKERS, LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 import { isStepOfChange } from '../../kit/worlds/world-steps.js';
 
 /**
@@ -17,7 +17,6 @@ import { isStepOfChange } from '../../kit/worlds/world-steps.js';
  * virtual ms.
  */
 const BOUND_MS = 9000;
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 interface Change {
   readonly name: string;
@@ -35,34 +34,26 @@ const CHANGES: readonly Change[] = [
 describe('a membership change interrupted before each of its effects', () => {
   for (const change of CHANGES) {
     for (const lost of [5, 6, change.host]) {
-      for (const leases of [true, false]) {
-        const title = `${change.name}, leases ${leases ? 'on' : 'off'}: monitor ${lost} dies, and the change is made completely or not at all${leases ? '' : ' @long'}`;
-        it(title, () => {
-          const steps = play(change, { lost, leases }, null);
-          expect(steps, 'effects of the whole change').to.be.greaterThan(2);
-          for (let step = 0; step < steps; step += bySuite({ short: 5, long: 1 })) play(change, { lost, leases }, step);
-        });
-      }
+      it(`${change.name}: monitor ${lost} dies, and the change is made completely or not at all`, () => {
+        const steps = play(change, lost, null);
+        expect(steps, 'effects of the whole change').to.be.greaterThan(2);
+        for (let step = 0; step < steps; step += bySuite({ short: 5, long: 1 })) play(change, lost, step);
+      });
     }
   }
 });
 
-interface FaultCase {
-  readonly lost: number;
-  readonly leases: boolean;
-}
-
 /**
  * Runs the change with the fault before effect `step`. Returns how many effects that monitor emitted during the change.
  */
-function play(change: Change, { lost, leases }: FaultCase, step: number | null): number {
+function play(change: Change, lost: number, step: number | null): number {
   let [isArmed, count] = [false, 0];
   const world: World = new World({
     monitors: 4,
     servers: 4,
     members: change.members,
-    settings: { quorum: null, ...(leases ? { lease } : {}) },
-    watch: leases ? LEASE_CHECKERS : CORE_CHECKERS,
+    settings: { quorum: null },
+    watch: LEASE_CHECKERS,
     onEffect: (monitor, effect) => {
       if (!isArmed || monitor !== world.monitor(lost) || !isStepOfChange(effect)) return true;
       return count++ !== step;

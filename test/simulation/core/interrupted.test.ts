@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { bySuite } from '../../kit/sweeps.js';
-import { CORE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+import { repair } from '../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';
 import { switchOverTo6, isStepOfChange } from '../../kit/worlds/world-steps.js';
@@ -10,6 +11,7 @@ import { switchOverTo6, isStepOfChange } from '../../kit/worlds/world-steps.js';
  * virtual ms.
  */
 const BOUND_MS = 4000;
+const LEASE_MS = 1000;
 /** Timeout from the repair of all faults until the group is healthy, virtual ms. */
 const HEALED_MS = 4000;
 
@@ -49,7 +51,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
   const place = Number(fault.split(' ')[1]);
   let [isArmed, count] = [false, 0];
   const world: World = new World({
-    watch: CORE_CHECKERS,
+    watch: LEASE_CHECKERS,
     onEffect: (monitor, effect) => {
       if (!isArmed || !isStepOfChange(effect)) return true;
       // Counts the steps of the monitor that dies, or of all monitors if the master's host dies.
@@ -73,19 +75,13 @@ function play(change: Change, fault: Fault, step: number | null): number {
   }
   world.runUntil(`${what}: it happens`, () => world.host(place).state === null);
   const isOver = (): boolean => hasOneMaster(world) && hasNoChangeUnderway(world);
-  world.runUntil(`${what}: one master`, isOver, BOUND_MS);
+  // A master that has lost its monitor goes on until its watchdog stops it.
+  world.run(LEASE_MS);
+  world.runUntil(`${what}: one master`, isOver, BOUND_MS - LEASE_MS);
   world.run(1000);
   expect(isOver(), `${what}: and so it stays`).to.equal(true);
+  world.server(6).failsToPromote = false;
   repair(world);
   world.runUntil(`${what}: all agree`, () => isHealthy(world), HEALED_MS);
   return count;
-}
-
-function repair(world: World): void {
-  for (const server of world.servers.values()) {
-    server.failsToPromote = false;
-    if (!server.isUp) server.restart();
-    server.wake();
-  }
-  for (const n of [5, 6, 7]) world.start(n);
 }

@@ -5,7 +5,7 @@ import { keepBusy } from '../../../tools/simulator/model/host.js';
 import { writableServers } from '../../../tools/simulator/model/group-health.js';
 import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 describe('a local monitor that gets CPU time only at intervals', () => {
   it('fences a slow server before the promises expire, although its own steps seem to be in time', () => {

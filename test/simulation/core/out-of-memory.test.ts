@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { World } from '../../../tools/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 /** Returns the changes of master within 20 s in which the data needs 101 bytes on a master, and 99 on a replica. */
 function changesWith(limits: readonly number[]): readonly string[] {

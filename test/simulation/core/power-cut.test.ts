@@ -4,7 +4,7 @@ import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
 import { switchOverTo6 } from '../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
+const lease = { lengthMs: 2000, marginMs: 200 };
 /** Timeout from the return of the power until clients can write, virtual ms. */
 const BOUND_MS = 10_000;
 

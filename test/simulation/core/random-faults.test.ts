@@ -1,27 +1,19 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { LEASE_CHECKERS, plans, runPlan, runs, type FaultPlan } from '../../kit/worlds/random-faults.js';
+import { plans, runPlan, runs, type FaultPlan } from '../../kit/worlds/random-faults.js';
 import { startFenced } from '../../kit/worlds/world-steps.js';
 import type { Fault } from '../../../tools/simulator/scenario/faults.js';
 import type { World, WorldOptions } from '../../../tools/simulator/world/world.js';
-import {
-  agreedMaster,
-  hasNoChangeUnderway,
-  isHealthy,
-  snapshotsOf,
-  summaryOf,
-} from '../../../tools/simulator/model/group-health.js';
+import { isHealthy, snapshotsOf, summaryOf } from '../../../tools/simulator/model/group-health.js';
 
 const STEP_MS = 50;
 const HOSTS = 5;
 const FIVE: WorldOptions = { monitors: HOSTS, servers: HOSTS };
 
-/** A master without replicas stops accepting writes after this time. `unfenceableMs` is a little longer. */
+/** A master without replicas stops accepting writes after this time. */
 const REPLICA_TIMEOUT_MS = 1000;
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS + 500 };
-const LEASED: WorldOptions = {
-  settings: { lease },
-  watch: LEASE_CHECKERS,
+const FILTERED: WorldOptions = {
+  watchdog: 'filter',
   prepare: (world) => startFenced(world, REPLICA_TIMEOUT_MS),
 };
 
@@ -36,7 +28,7 @@ describe('under random faults', () => {
       const property = fc.property(faults, (plan) => {
         const world = runPlan(plan, options);
         world.run(STEP_MS);
-        expectRecovery(world, { boundMs: 5000 - STEP_MS });
+        expectRecovery(world, 5000 - STEP_MS);
       });
       fc.assert(property, runs(part));
     });
@@ -52,13 +44,13 @@ describe('under random faults', () => {
   });
 });
 
-describe('under random faults, with leases', () => {
+describe('under random faults, with the packet filter and a replica minimum', () => {
   for (const [who, faults, options, part] of [
-    ['three monitors', plans(3, 14), LEASED, 1],
-    ['five monitors', plans(5, 14), { ...LEASED, ...FIVE }, 1 / 3],
+    ['three monitors', plans(3, 14), FILTERED, 1],
+    ['five monitors', plans(5, 14), { ...FILTERED, ...FIVE }, 1 / 3],
   ] as const) {
     it(`${who} never let two servers accept writes, and end with one master`, () => {
-      const property = fc.property(faults, (plan) => expectRecovery(runPlan(plan, options), { restartsServers: true }));
+      const property = fc.property(faults, (plan) => expectRecovery(runPlan(plan, options)));
       fc.assert(property, runs(part));
     });
   }
@@ -67,30 +59,27 @@ describe('under random faults, with leases', () => {
 describe('under random faults, while the members change', () => {
   it('two servers never accept writes at the same time, and the group ends with one master', () => {
     // The same limit as on the servers. A master with fewer replicas refuses writes, so such a removal is refused.
-    const options = { ...LEASED, ...FIVE, members: 3, settings: { lease, quorum: null, minHealthyReplicas: 1 } };
+    const options = {
+      ...FILTERED,
+      watchdog: 'guard' as const,
+      ...FIVE,
+      members: 3,
+      settings: { quorum: null, minHealthyReplicas: 1 },
+    };
     const property = fc.property(changing(), (plan) => expectRecovery(runPlan(plan, options)));
     fc.assert(property, runs(1));
-  });
-
-  it('without leases the monitors agree in the end, although a removed server may still accept writes', () => {
-    const options = { ...FIVE, members: 3, settings: { quorum: null } };
-    const property = fc.property(changing(), (plan) => expectRecovery(runPlan(plan, options), { isFine: agrees }));
-    fc.assert(property, runs(1 / 2));
   });
 });
 
 /** Within `boundMs` from the end of all faults, the group is fine, or notes say what is wrong. */
-function expectRecovery(
-  world: World,
-  { boundMs = 8000, isFine = (each: World) => isHealthy(each), restartsServers = false } = {},
-): void {
-  for (let passedMs = 0; passedMs < boundMs && !isFine(world); passedMs += STEP_MS) {
+function expectRecovery(world: World, boundMs = 8000): void {
+  for (let passedMs = 0; passedMs < boundMs && !isHealthy(world); passedMs += STEP_MS) {
     // A server that was stopped, because it could not be fenced in time, is started again, as systemd does.
-    for (const server of world.servers.values()) if (restartsServers && !server.isUp) server.restart();
+    for (const server of world.servers.values()) if (!server.isUp) server.restart();
     world.run(STEP_MS);
   }
   const isExplained = snapshotsOf(world).every(({ notes }) => notes.length > 0);
-  expect(isFine(world) || isExplained, `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`).to.equal(true);
+  expect(isHealthy(world) || isExplained, `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`).to.equal(true);
 }
 
 /** Random faults, and between them requests to add and to remove hosts. */
@@ -107,10 +96,4 @@ function interleave<T>(a: readonly T[], b: readonly T[]): readonly T[] {
   const longest = Math.max(a.length, b.length);
   const pairs = Array.from({ length: longest }, (_, place) => [a[place], b[place]]);
   return pairs.flat().filter((each) => each !== undefined);
-}
-
-/** The members show one stable group state, and find nothing wrong. */
-function agrees(world: World): boolean {
-  const isFine = snapshotsOf(world).every(({ servers }) => servers.every(({ status }) => status.kind === 'ok'));
-  return agreedMaster(world) !== null && hasNoChangeUnderway(world) && isFine;
 }

@@ -7,7 +7,6 @@ import { World } from '../../../tools/simulator/world/world.js';
 import { bySuite } from '../../kit/sweeps.js';
 import { switchOverTo6, writableOffsets, formedWorld } from '../../kit/worlds/world-steps.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const SAVED = 5000;
 /** Less than `maxLagBytes`. */
 const UNSAVED = 100;
@@ -15,20 +14,20 @@ const UNSAVED = 100;
 describe('a master that crashes and immediately restarts from an RDB snapshot', () => {
   let losses: (number | null)[] = [];
 
-  function started(settings: { lease?: typeof lease }): World {
+  function started(): World {
     losses = [];
     const onEffect = (_host: unknown, effect: Effect): void => {
       if (effect.kind === 'event' && effect.event.kind === 'writesLost') losses.push(effect.event.bytes);
     };
-    const world = formedWorld({ settings, watch: [() => ({ onEffect })] });
+    const world = formedWorld({ watch: [() => ({ onEffect })] });
     world.write(world.server(5), SAVED);
     world.run(3000);
     return world;
   }
 
   /** The replicas have writes that the master's snapshot lacks, and the monitors have seen them. */
-  function withUnsavedWrites(settings: Parameters<typeof started>[0] = { lease }): World {
-    const world = started(settings);
+  function withUnsavedWrites(): World {
+    const world = started();
     world.write(world.server(5), UNSAVED);
     world.run(2000);
     return world;
@@ -40,15 +39,14 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     world.runUntil('all are well', () => isHealthy(world), 2000);
   }
 
-  for (const [what, settings, diskMs, quietMs] of [
-    ['with leases', { lease }, 1, 3000],
-    ['without leases', {}, 1, 3000],
-    ['if the restart is faster than the disks of the voters', { lease }, 30, 3000],
-    ['even if no monitor has seen these writes', { lease }, 1, 15],
+  for (const [what, diskMs, quietMs] of [
+    ['if the monitors have seen them', 1, 3000],
+    ['if the restart is faster than the disks of the voters', 30, 3000],
+    ['even if no monitor has seen these writes', 1, 15],
   ] as const) {
     it(`is replaced by a replica that has its later writes, ${what}`, () => {
       for (let downMs = 0; downMs < 40; downMs += bySuite({ short: 12, long: 3 })) {
-        const world = started(settings);
+        const world = started();
         for (const host of world.hosts.values()) host.diskMs = diskMs;
         world.write(world.server(5), UNSAVED);
         world.run(quietMs);
@@ -60,7 +58,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
 
   it('is replaced if it has no snapshot, even just after the group was created', () => {
     for (let afterMs = 5; afterMs < 300; afterMs += bySuite({ short: 50, long: 10 })) {
-      const world = new World({ settings: { lease }, prepare: (made) => made.server(5).write(SAVED) });
+      const world = new World({ prepare: (made) => made.server(5).write(SAVED) });
       world.runUntil('first group state', () => [5, 6, 7].every((n) => world.state(n).record.groupState !== null));
       world.run(afterMs);
       world.killServer(5);
@@ -71,7 +69,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('has the loss reported if its successor is missing writes that the monitors have seen', () => {
-    const world = started({ lease });
+    const world = started();
     for (const n of [6, 7]) holdBackCopy(world.server(n));
     world.write(world.server(5), UNSAVED);
     world.run(2000);
@@ -81,7 +79,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('stays the master if it is missing nothing', () => {
-    const world = started({ lease });
+    const world = started();
     crash(world, world.server(5));
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
     expect(losses).to.deep.equal([]);
@@ -108,30 +106,8 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
     });
   }
 
-  for (const [what, settings, hinder] of [
-    ['failovers are paused, and nothing can fence it', {}, pauseFailovers],
-    [
-      'it has accepted more writes before most monitors see it',
-      {},
-      (world: World) => [6, 7].map((n) => world.pause(n)),
-    ],
-  ] as const) {
-    it(`continues accepting writes if ${what}`, () => {
-      const world = withUnsavedWrites(settings);
-      const master = world.server(5);
-      for (const n of [6, 7]) holdBackCopy(world.server(n));
-      hinder(world);
-      restart(world, master);
-      world.runUntil('writes', () => master.isWritable, 300);
-      world.write(master, 2 * UNSAVED);
-      for (const n of [6, 7]) world.wake(n);
-      world.run(3000);
-      expect(writableServers(world)).to.deep.equal([master.id]);
-    });
-  }
-
   it('is replaced by the replica that has its later writes, although the first one in the order hangs', () => {
-    const world = started({ lease });
+    const world = started();
     world.server(6).isHung = true;
     world.write(world.server(5), UNSAVED);
     world.run(300);
@@ -141,7 +117,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('stays the master if the only replica that is ahead of it hangs', () => {
-    const world = started({ lease });
+    const world = started();
     world.server(7).lagBytes = 2 * UNSAVED;
     world.write(world.server(5), 2 * UNSAVED);
     world.run(2000);
@@ -155,7 +131,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('waits for a replica while all are restarting, although no monitor has seen the writes that it has lost', () => {
-    const world = started({ lease });
+    const world = started();
     const master = Object.assign(world.server(5), { startsFenced: true });
     world.write(master, UNSAVED);
     world.run(15);
@@ -168,7 +144,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('is not held back for the diverged writes of its predecessor by a monitor that has missed its promotion', () => {
-    const world = started({ lease });
+    const world = started();
     const { highWaterMark } = world.state(6).record;
     world.network.cut(5);
     world.write(world.server(5), UNSAVED);
@@ -189,7 +165,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('accepts writes immediately after two lossless restarts while its replicas are down', () => {
-    const world = started({ lease });
+    const world = started();
     const master = world.server(5);
     for (const n of [6, 7]) world.killServer(n);
     world.run(1500);
@@ -217,7 +193,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
 
   /** Each monitor of `unaware` has saved no high-water mark beyond the master's snapshot; the others have. */
   function cutPower(unaware: readonly number[]): World {
-    const world = started({ lease });
+    const world = started();
     const disks = unaware.map((n) => [world.host(n), world.host(n).disk] as const);
     world.write(world.server(5), UNSAVED);
     world.run(2000);
@@ -262,7 +238,7 @@ describe('a master that crashes and immediately restarts from an RDB snapshot', 
   });
 
   it('has its new position remembered, even if the snapshot predates its promotion', () => {
-    const world = started({ lease });
+    const world = started();
     world.write(world.server(5), UNSAVED);
     world.run(1000);
     switchOverTo6(world);

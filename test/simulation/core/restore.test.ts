@@ -13,7 +13,7 @@ import { Lab, S, viewsWith } from '../../kit/worlds/lab.js';
 import { LEASE_CHECKERS, plans, runs } from '../../kit/worlds/random-faults.js';
 import { startFenced } from '../../kit/worlds/world-steps.js';
 
-const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
+const LEASE = { lengthMs: 1000, marginMs: 100 };
 
 /** A monitor that knows of a restore repoints no server, and unfences none before the promotion. */
 const watchRestore = (): Observer => ({
@@ -26,7 +26,7 @@ const watchRestore = (): Observer => ({
 
 function healthyWorld(seed = 1, more: typeof LEASE_CHECKERS = []): World {
   const watch = [...LEASE_CHECKERS, watchRestore, ...more];
-  const world = new World({ seed, settings: { lease: LEASE }, hasWatchdog: true, watch });
+  const world = new World({ seed, settings: { lease: LEASE }, watchdog: 'filter', watch });
   startFenced(world);
   world.run(3000);
   return world;

@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { agreedMaster, isHealthy, writableServers } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { S, reportOf } from '../../kit/worlds/lab.js';
-import { failed, inSwitchover, inRollback } from '../../kit/worlds/leadership-lab.js';
-import { startFenced } from '../../kit/worlds/world-steps.js';
+import { failed, inSwitchover } from '../../kit/worlds/leadership-lab.js';
+import { startFenced, switchOverTo6 } from '../../kit/worlds/world-steps.js';
 import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 /** Longer than the action timeout: the server executes the command, but its response arrives too late. */
 const TOO_SLOW_MS = 350;
@@ -26,12 +26,8 @@ describe('the leader of an epoch in which leases were granted', () => {
 
   it('asks the voters before it replaces a master that only the leader cannot reach, even if an operator asks for it', () => {
     const world = healthyWorld(1);
-    world.server(7).priority = 0;
-    world.kill(6);
-    world.killServer(5);
-    world.runUntil('a leader that is not the local monitor', () => world.server(6).role === 'master');
-    world.start(6);
-    world.server(5).restart();
+    switchOverTo6(world);
+    world.runUntil('a leader that is not the local monitor', () => world.server(6).isWritable);
     world.runUntil('rest', () => isHealthy(world));
     world.run(3000);
     const leader = [5, 7].find((n) => world.state(n).leadership.state === 'leading') ?? 0;
@@ -70,12 +66,6 @@ describe('the leader of an epoch in which leases were granted', () => {
     );
     failed(lab, 'promote', 5);
     expect(lab.leadership).to.equal('idle');
-  });
-
-  it('replaces such a master immediately when leases are disabled', () => {
-    const lab = inRollback();
-    failed(lab, 'promote', 5);
-    expect(lab.leadership).to.equal('recording');
   });
 });
 

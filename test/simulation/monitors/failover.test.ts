@@ -216,18 +216,20 @@ describe('whole monitors', () => {
     await site.settle();
   });
 
-  it('do not undo a failover because one of them was stopped meanwhile, if there is no watchdog', async () => {
+  it('replace a master without a watchdog only when its stopped monitor is back and has fenced it', async () => {
     await form(3, { watchdog: false });
     site.host(1).suspend();
     await site.waitFor('the status', async () => (await statusOf(1, 2)) === 'unfenceable');
     await site.cluster.clock.sleep(6000);
     expect(site.server(1).isWritable).to.equal(true);
-    site.cluster.network.cut(1);
-    await site.waitForMaster(2, [2, 3]);
-    site.cluster.network.heal();
+    site.server(1).isHung = true;
+    await site.waitForNote(2, 'The master is not replaced');
+    await site.cluster.clock.sleep(30_000);
+    expect(await site.masterOf(2)).to.equal(1);
     site.host(1).resume();
+    await site.waitForMaster(2, [1, 2, 3]);
+    site.server(1).wake();
     await site.settle();
-    expect(await site.masterOf(1)).to.equal(2);
   });
 
   describe('on two hosts and an arbiter', () => {

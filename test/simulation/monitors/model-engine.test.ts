@@ -75,7 +75,11 @@ describe('the model of Redis', () => {
         stopMonitor: () => Promise.resolve(),
         restart,
         // Unlike a monitor's promotion, REPLICAOF NO ONE leaves the fence as it is.
-        promote: () => Promise.resolve(void server.promote({ unfences: !server.isFenced, isReturn: false })),
+        promote: () => {
+          const { isFenced } = server;
+          server.promote();
+          return Promise.resolve(void server.fence(isFenced));
+        },
       },
     };
   }

@@ -36,7 +36,8 @@ describe('the simulation of whole monitors', () => {
   afterEach(() => site.close());
 
   it('notices a second master', async () => {
-    site.server(2).promote({ unfences: true, isReturn: false });
+    site.server(2).promote();
+    site.server(2).fence(false);
     expect(await failureOf(site.cluster.clock.sleep(1))).to.include(
       '10.0.0.1:6379 and 10.0.0.2:6379 accept writes at the same time',
     );

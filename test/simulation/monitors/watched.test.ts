@@ -27,7 +27,8 @@ describe('a watched group', () => {
     site.cluster.servers.kill(site.server(1));
     await site.cluster.clock.sleep(30_000);
     expect([(await site.document(2)).state, site.server(2).role]).to.deep.equal(['no-master', 'replica']);
-    site.server(2).promote({ unfences: true, isReturn: false });
+    site.server(2).promote();
+    site.server(2).fence(false);
     site.server(3).follow(site.server(2).id);
     await site.waitForMaster(2, HOSTS);
     for (const n of HOSTS) {

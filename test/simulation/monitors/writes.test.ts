@@ -80,7 +80,7 @@ describe('a new group whose master loses its monitor and is cut off', () => {
 
   // The delays span the election and the first lease. The cluster checks for a second master after every event.
   for (let delayMs = 0; delayMs <= bySuite({ short: 14, long: 24 }); delayMs += bySuite({ short: 2, long: 1 })) {
-    it(`has one master if that happens ${delayMs} ms after the start of the group`, async () => {
+    it(`has one master, or says why it has none, if that happens ${delayMs} ms after the start of the group`, async () => {
       site = await openSite();
       const { clock, network } = site.cluster;
       site.startServers(HOSTS, 6380);
@@ -92,7 +92,9 @@ describe('a new group whose master loses its monitor and is cut off', () => {
       site.host(1).kill();
       network.cut(1);
       await clock.sleep(12_000);
-      expect(servers.filter(({ isWritable }) => isWritable)).to.have.length(1);
+      // The watchdog is armed a moment before the group state says so. In between, only an operator may replace the master.
+      if (!servers.some(({ isWritable }) => isWritable))
+        await site.waitForNote(2, 'The master is not replaced', 'cache');
       network.heal();
       await site.host(1).start();
       expect(await adding).to.include({ code: 0 });

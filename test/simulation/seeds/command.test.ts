@@ -47,21 +47,22 @@ describe('npm run simulate', () => {
   });
 
   it('prints a replay command with every option that affects the simulation', async () => {
-    const first = await simulate('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
+    const first = await simulate('--seed', '7', '--fence', 'filter', '--sync', '--without', 'persist-before-send');
     const args = /^reproduce with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
-    expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
+    expect(args).to.equal('--seed 7 --sync --fence filter --without persist-before-send --trace');
     const again = await simulate(...args.split(' '));
     expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
   });
 
   it('counts the cases that the checkers excuse, by reason, as text and as JSON', async () => {
-    const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
+    const words = ['--seed', '2', '--fence', 'power', '--monitors', '3'];
     const [, total, cases] =
-      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await simulate(...words)).stdout) ??
-      [];
+      /; (\d+) cases excused;[^]*\n {2}excused writes-under-lease\/watchdog-bypassed: (\d+)/.exec(
+        (await simulate(...words)).stdout,
+      ) ?? [];
     expect(Number(cases)).to.be.within(1, Number(total));
     const document: unknown = JSON.parse((await simulate(...words, '--json')).stdout);
-    expect(document).to.have.nested.property('excused.one-writer/leases-off.cases', Number(cases));
+    expect(document).to.have.nested.property('excused.writes-under-lease/watchdog-bypassed.cases', Number(cases));
   });
 
   it('explores a small world state by state @long', async () => {
@@ -81,8 +82,8 @@ describe('npm run simulate', () => {
   for (const [words, says] of [
     [['--seeds', 'many'], '--seeds must be an integer from 1 to 10000000, not "many"'],
     [['--monitors', '8'], '--monitors must be an integer from 2 to 7, not "8"'],
-    [['--leases', 'maybe'], 'Allowed choices are yes, no'],
-    [['--members', '--leases', 'no'], '--members needs leases'],
+    [['--fence', 'none'], 'Allowed choices are filter, guard, power, off'],
+    [['--groups', '2', '--fence', 'filter'], '--groups needs --fence guard'],
     [['--without', 'gravity'], 'there is no rule "gravity"'],
     [['--mixed', '--servers', '3'], '--mixed and --servers cannot be used together'],
     [['--mixed', '--members'], '--mixed and --members cannot be used together'],

@@ -17,13 +17,13 @@ describe('a run through all interleavings', () => {
     expect(found.states).to.be.within(2000, 2100);
   });
 
-  for (const [rule, loss, shows] of [
-    ['group-state-on-majority', 'kill', 'group-state-before-promotion'],
-    ['persist-before-send', 'kill', 'persist-before-send'],
-    ['fence-before-lease-ends', 'cut', 'one-writer'],
+  for (const [rules, loss, shows] of [
+    [['group-state-on-majority'], 'kill', 'group-state-before-promotion'],
+    [['persist-before-send'], 'kill', 'persist-before-send'],
+    [['fence-before-lease-ends', 'watchdog'], 'cut', 'one-writer'],
   ] as const) {
-    it(`finds the steps to a violation when a rule is disabled: ${rule}`, () => {
-      const found = go(loss, { rule, budget: 3000 });
+    it(`finds the steps to a violation without ${rules.join(' and ')}`, () => {
+      const found = go(loss, { rules, budget: 3000 });
       expect(found.violation?.rule).to.equal(shows);
       expect(found.violation?.path[0]).to.equal('the master is lost');
     });
@@ -44,12 +44,12 @@ describe('a run through all interleavings', () => {
 });
 
 interface Given {
-  readonly rule?: BreakableRule;
+  readonly rules?: readonly BreakableRule[];
   readonly budget: number;
   readonly faultBudget?: { readonly crashes: number; readonly delays: number };
 }
 
-function go(loss: 'kill' | 'cut', { rule, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
-  const initial = beginSmallWorld(loss, new Set(rule === undefined ? [] : [rule]), faultBudget);
+function go(loss: 'kill' | 'cut', { rules, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
+  const initial = beginSmallWorld(loss, new Set(rules), faultBudget);
   return explore({ initial, budget, shouldContinue: () => true });
 }

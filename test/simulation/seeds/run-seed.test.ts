@@ -6,13 +6,12 @@ import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 const MEMBERS = { hasMemberChanges: true };
 const MIXED = { isMixed: true };
-const UNLEASED = { hasLeases: false };
 
 describe('a simulated world', () => {
   // The suite `seeds` tries thousands.
   for (const [name, worlds, seeds] of [
-    ['leases', {}, 8],
-    ['no leases', { hasLeases: false }, 6],
+    ['the guard process', {}, 8],
+    ['the watchdog switched off', { fence: 'off' }, 6],
     ['arbiters', { hasArbiters: true }, 5],
     ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
     ['synchronous commits and membership changes', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
@@ -22,7 +21,7 @@ describe('a simulated world', () => {
     ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
     ['large data', { monitors: 3, hasLargeData: true }, 2],
     ['a fixed master', { hasFixedMaster: true }, 2],
-    ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
+    ['the packet filter', { monitors: 3, fence: 'filter' }, 3],
     ['power fencing', { monitors: 3, fence: 'power' }, 3],
     ['upgrades and downgrades', { hasUpgrades: true }, 8],
     ['two groups', { monitors: 3, groups: 2 }, 3],
@@ -46,22 +45,22 @@ describe('a simulated world', () => {
     [612_268_916, {}, 'the master dies soon after an election on slow disks'],
     [813_001_706, {}, 'the local monitor of the best replica has only just started'],
     [813_001_710, {}, 'two candidates split the votes on slow links'],
-    [813_007_952, UNLEASED, 'many heartbeats are sent before the first echo comes'],
-    [815_000_479, {}, 'an unfenceable master is cut off while a switchover is rolled back'],
+    [813_007_952, {}, 'many heartbeats are sent before the first echo comes'],
+    [815_000_479, {}, 'a master without its monitor is cut off while a switchover is rolled back'],
     [815_000_663, {}, 'a local monitor has not heard that its server was promoted'],
-    [815_002_982, UNLEASED, 'the best replica was cut off until a moment ago'],
+    [815_002_982, {}, 'the best replica was cut off until a moment ago'],
     [815_004_844, { hasLocalActions: true }, 'links get fast again after lost elections'],
     [817_001_826, {}, 'a host is paused while its master is demoted'],
-    [817_012_562, UNLEASED, 'a master that looks empty has no successor for some time'],
+    [817_012_562, {}, 'a master that looks empty has no successor for some time'],
     [
       817_016_574,
       { hasLocalActions: true },
-      'an unfenceable master returns, and only its local monitor could correct it',
+      'a master without its monitor returns, and only its local monitor could correct it',
     ],
     [817_009_399, {}, 'a restarted voter may have promised a long lease'],
     [817_009_546, {}, 'a local monitor starts beside a replaced master that hangs'],
     [817_016_861, MEMBERS, 'an old master wakes up while the disk of a voter is full'],
-    [817_018_542, UNLEASED, 'the last report of a new master is from a lineage that it has left'],
+    [817_018_542, {}, 'the last report of a new master is from a lineage that it has left'],
     [
       901_004_321,
       MEMBERS,
@@ -69,7 +68,11 @@ describe('a simulated world', () => {
     ],
     [901_010_680, {}, 'a replica follows before the old master that has the same writes'],
     [901_013_790, {}, 'one monitor has longer timeouts than the others, and all disks are very slow'],
-    [902_011_177, { hasArbiters: true }, 'the monitor beside the only replica was overloaded, and has exited'],
+    [
+      902_011_177,
+      { hasArbiters: true },
+      'the monitor beside the only replica was overloaded, and another one has exited',
+    ],
     [903_001_406, {}, 'the local monitor has lost its file, and its master does not remember its lineage'],
     [903_001_985, MEMBERS, 'a single voter adds two hosts right after each other'],
     [903_018_176, {}, 'a request waits on a monitor that is writing its vote to a very slow disk'],
@@ -107,8 +110,8 @@ describe('a simulated world', () => {
     [830_001_059, MIXED, 'the only peer sends one impossible epoch, and is then cut off'],
     [830_001_735, MIXED, 'a voter withdraws as it acknowledges a heartbeat, and the withdrawal is lost'],
     [1_957_562_502, MIXED, 'a monitor that has lost its disk dies again before it has stored the group state'],
-    [908_000_582, UNLEASED, 'only one monitor remembers the lineage that the master has left'],
-    [908_002_142, UNLEASED, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
+    [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
+    [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
     it(`violates no rule when ${what} @long`, () => expectNoViolation(seed, worlds));
   }

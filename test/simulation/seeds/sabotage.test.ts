@@ -2,7 +2,9 @@ import { expect } from 'chai';
 import { runSeed } from '../../../tools/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import { Violation } from '../../../tools/simulator/model/violation.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
+import { SCRIPTS } from './sabotage-scripts.js';
 
 /** The checker that must report a violation when the rule is disabled, within how many seeds, and in which worlds. */
 interface Proof {
@@ -18,33 +20,23 @@ interface Proof {
 
 const WORLDS: ScenarioOptions = { ...ANY_WORLD, monitors: 3 };
 
-const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
-  'one-vote-an-epoch': { shows: 'votes', within: 150, from: 34 },
+const PROOFS: Readonly<Record<Exclude<BreakableRule, keyof typeof SCRIPTS>, Proof>> = {
+  'one-vote-an-epoch': { shows: 'votes', within: 150, from: 69 },
   'lease-promise': { shows: 'writes-under-lease', within: 100, from: 29 },
-  // A lease protects a live master even without this rule, so it is tested without leases.
-  'finds-master-down': { shows: 'needless-failover', within: 100, from: 75, worlds: { hasLeases: false } },
   'impossible-epoch': { shows: 'epochs', within: 100, from: 3 },
-  'wait-after-restart': { shows: 'one-address-holder', within: 400, from: 138 },
+  'wait-after-restart': { shows: 'one-address-holder', within: 400, from: 198 },
   margin: { shows: 'writes-under-lease', within: 100, from: 44 },
   'withdraw-grant': { shows: 'stale-epoch', within: 30 },
   'counted-withdrawals': { shows: 'writes-under-lease', within: 60, from: 6, worlds: { groups: 2 } },
-  'fence-before-lease-ends': { shows: 'writes-under-lease', within: 20 },
-  'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
-  watchdog: { shows: 'writes-under-lease', within: 30, from: 2, worlds: { fence: 'watchdog' } },
+  watchdog: { shows: 'writes-under-lease', within: 30, from: 2, worlds: { fence: 'filter' } },
   'power-fence': { shows: 'one-writer', within: 60, from: 8, worlds: { fence: 'power' } },
+  'disarmed-master-stays': { shows: 'writes-under-lease', within: 30, from: 5, worlds: { fence: 'off' } },
+  'record-before-disarm': { shows: 'writes-under-lease', within: 30, from: 2, worlds: { fence: 'off' } },
   'release-address': { shows: 'one-address-holder', within: 20, from: 3 },
   'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
-  // With leases, the next leader is rarely elected while a request is still in flight.
-  'latest-leader-acts': {
-    shows: 'late-action',
-    within: 150,
-    from: 7,
-    worlds: { hasLocalActions: true, hasLeases: false },
-  },
   'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
   'save-before-follow': { shows: 'diverged-writes', within: 60, from: 4 },
-  'withhold-full-sync': { shows: 'last-copy', within: 60, from: 32, worlds: { hasLargeData: true } },
-  'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
+  'withhold-full-sync': { shows: 'last-copy', within: 60, from: 33, worlds: { hasLargeData: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
   'agreed-acknowledgements': {
     shows: 'lost-commit',
@@ -59,11 +51,11 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
     worlds: { isSynchronous: true, hasSettingsChanges: true },
   },
   'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
-  'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
+  'confirm-delay': { shows: 'confirm-delay', within: 30, from: 6, worlds: { hasPolicies: true } },
   'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
   'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
-  'new-group-state-for-tokens': { shows: 'monotonic-tokens', within: 30, worlds: { hasTokens: true } },
-  'one-sole-voter': { shows: 'fixed-master', within: 60, worlds: { hasFixedMaster: true, fence: 'watchdog' } },
+  'new-group-state-for-tokens': { shows: 'monotonic-tokens', within: 30, from: 5, worlds: { hasTokens: true } },
+  'one-sole-voter': { shows: 'fixed-master', within: 60, from: 4, worlds: { hasFixedMaster: true, fence: 'filter' } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {
@@ -86,6 +78,15 @@ describe('a world in which a rule is disabled', () => {
     const proof = { ...known, ...FRESH };
     it(`has a violation within ${proof.within} seeds: ${rule}`, () => {
       expect(violations(new Set([rule as BreakableRule]), proof)).to.include(proof.shows);
+    });
+  }
+
+  for (const [rule, { shows, play }] of Object.entries(SCRIPTS)) {
+    it(`has a violation after a chain of faults that is harmless otherwise: ${rule}`, () => {
+      play([]);
+      expect(() => play([rule as BreakableRule]))
+        .to.throw(Violation)
+        .with.property('rule', shows);
     });
   }
 

@@ -31,11 +31,11 @@ Lost Host    What Would Follow
 Failover    At Most    Last Time
 ----------  ---------  -----------
 detect      1.4 s      -
-fence       60 ms      -
+fence       1.1 s      -
 vote        700 ms     -
-promote     600 ms     -
+promote     1.6 s      -
 address     -          -
-total       2.7 s      -
+total       3.7 s      -
 `);
     expect([exitCode, stderr]).to.deep.equal([0, '']);
   });

@@ -64,7 +64,7 @@ describe('loadConfig', () => {
           virtualAddressConflict: 'refuse',
           addressHooks: null,
           keepalived: null,
-          lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 },
+          lease: { lengthMs: 5000, marginMs: 500 },
           minHealthyReplicas: null,
           actionTimeoutMs: 1000,
           parallelSyncs: 2,
@@ -73,7 +73,10 @@ describe('loadConfig', () => {
           tls: null,
         },
       ],
-      warnings: ['1 monitor votes: no monitor failure is tolerated; use at least three'],
+      warnings: [
+        '1 monitor votes: no monitor failure is tolerated; use at least three',
+        'group telemetry: 10.0.0.6:6380 cannot become master without exactly one monitor on its host; run one there, and list it in monitor.peers',
+      ],
     });
   });
 
@@ -91,9 +94,21 @@ describe('loadConfig', () => {
     const groupOf = (count: number, more = '') =>
       load(`${MINIMAL.replace(/servers: \[.*\]/, `servers: [${servers(count)}]`)}${more}`);
     expect(groupOf(5).groups[0]?.minHealthyReplicas).to.equal(null);
-    expect(groupOf(5).warnings).to.have.length(1);
-    const [, warning] = groupOf(5, '    min_healthy_replicas: 1\n').warnings;
-    expect(warning).to.include('min_healthy_replicas is 1, fewer than half of the servers');
+    expect(groupOf(5).warnings.join()).not.to.include('min_healthy_replicas');
+    expect(groupOf(5, '    min_healthy_replicas: 1\n').warnings.join()).to.include(
+      'min_healthy_replicas is 1, fewer than half of the servers',
+    );
+  });
+
+  it('adds to the lease of a command group the time that its fence program may run beyond it', () => {
+    const programs = ['check', 'promote', 'follow', 'fence', 'unfence'].map((name) => `${name}: [/bin/${name}]`);
+    const leaseOf = (timeout: string) =>
+      load(
+        `${MINIMAL.replace('redis', 'command').replace('0.5,', '0.5:6380,')}    command: { ${programs.join(', ')}, timeout: ${timeout} }\n`,
+      ).groups[0]?.lease;
+    // The fence starts a fifth of the lease before its end, and a tenth is added for clock drift.
+    expect(leaseOf('10s')).to.deep.equal({ lengthMs: 5000, marginMs: 500, stopMs: 10_000 });
+    expect(leaseOf('900ms')).to.deep.equal({ lengthMs: 5000, marginMs: 500 });
   });
 
   const monitorWith = (line: string) => MINIMAL.replace('address: 10.0.0.5\n', `address: 10.0.0.5\n  ${line}\n`);

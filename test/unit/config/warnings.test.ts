@@ -33,13 +33,19 @@ describe('configuration warnings', () => {
     ]);
   });
 
-  it('name a server without a monitor on its host, if only that monitor could change it', () => {
+  it('name a server without a monitor on its host, and what it cannot do', () => {
     expect(warningsFor('own-host')).to.have.length(1);
-    expect(warningsFor('own-host')[0]).to.include('group telemetry: 10.0.0.9:6379 cannot become master');
+    expect(warningsFor('own-host')[0]).to.include('10.0.0.9:6379 cannot become master or follow a new master without');
+    expect(warningsFor('anywhere').join()).to.include('group telemetry: 10.0.0.9:6379 cannot become master without');
   });
 
-  it('do not name a server if each has its monitor, or if any monitor can change it', () => {
+  it('name the servers that share an address', () => {
+    const warnings = warningsFor('anywhere', ['10.0.0.5:6379', '10.0.0.5:6380']);
+    expect(warnings.filter((each) => each.includes('give each server its own host'))).to.have.length(2);
+  });
+
+  it('do not name a server if each has its monitor, or if the group is only watched', () => {
     expect(warningsFor('own-host', ['10.0.0.5:6379'])).to.deep.equal([]);
-    expect(warningsFor('anywhere')).to.deep.equal([]);
+    expect(loadText(`${TEXT}    watch_only: true\n`).warnings.join()).not.to.include('cannot become master');
   });
 });

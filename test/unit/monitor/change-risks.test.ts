@@ -30,22 +30,15 @@ describe('the risks of removing a group', () => {
   });
 });
 
-describe('a change of replica_timeout from 10s', () => {
-  for (const [timeout, absent, risks] of [
-    ['3s', 0, [/two masters .* start the monitor on 10\.0\.0\.5$/]],
-    ['3s', null, []],
-    ['20s', 0, []],
-  ] as const) {
-    it(`to ${timeout} is ${risks.length > 0 ? 'un' : ''}safe with ${absent === null ? 'all' : 'two'} monitors`, () => {
-      const monitors = HOSTS.map((monitor, index) => sampleMonitor({ monitor, isLive: index !== absent }));
-      const [after] = sampleHostFile([{ ...TELEMETRY, replica_timeout: timeout }]).config.groups;
-      const found = sampleHostFile().config.groups.flatMap((before) =>
-        changeRisks(sampleSnapshot({ monitors }), before, after),
-      );
-      expect(found).to.have.length(risks.length);
-      for (const risk of risks) expect(found.join()).to.match(risk);
-    });
-  }
+describe('a change of the setting watchdog', () => {
+  const groupWith = (watchdog: boolean) => sampleHostFile([{ ...TELEMETRY, watchdog }]).config.groups;
+  const risksOf = (from: boolean, to: boolean) =>
+    groupWith(from).flatMap((before) => changeRisks(sampleSnapshot(), before, groupWith(to)[0]));
+
+  it('is a risk only if it switches the watchdog off', () => {
+    expect(risksOf(true, false).join()).to.include('ts failover --force');
+    expect([risksOf(false, true), risksOf(false, false)]).to.deep.equal([[], []]);
+  });
 });
 
 describe('a change while a server is suspect', () => {

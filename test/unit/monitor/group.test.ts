@@ -4,6 +4,7 @@ import type { Engine, EngineServer } from '../../../src/engines/contract/engine.
 import type { Fencer } from '../../../src/host/fence/fencer.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { coreHostOf } from '../../kit/monitor/core-host.js';
+import { idleFencer } from '../../kit/monitor/idle-fencer.js';
 import { LedGroup, type Group } from '../../../src/monitor/group.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { masterReplies, startRedisStub } from '../../kit/servers/redis-stub.js';
@@ -16,7 +17,7 @@ const YEAR_MS = 365 * 86_400_000;
 const IDLE = {
   record: null,
   seed: 1,
-  fencer: null,
+  fencer: idleFencer(),
   lostAndFound: null,
   mover: null,
   persist: () => Promise.resolve(),
@@ -83,21 +84,14 @@ describe('a monitor that has yet to be added to its group', () => {
         onConnectionLost: () => undefined,
       } as Partial<EngineServer> as EngineServer;
     };
-    const fencer: Partial<Fencer> = {
-      attach: () => undefined,
-      require: () => undefined,
-      completeProbe: (_, result) => result,
-      fence: () => new Promise((resolve) => void fences.push(resolve)),
-      close: () => Promise.resolve(),
-    };
+    const fencer: Fencer = { ...idleFencer(), fence: () => new Promise((resolve) => void fences.push(resolve)) };
     const hosts = [5, 6, 7, 8];
-    const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
     const group = new LedGroup({
       ...IDLE,
-      config: { ...smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }), lease },
+      config: smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }),
       unixOffsetMs: () => 0,
       engine: { attach },
-      fencer: fencer as Fencer,
+      fencer,
       timers: systemTimers,
       host: coreHostOf(systemTimers),
     });

@@ -14,9 +14,9 @@ ${lines}`,
   );
 
 describe('the configuration of a watched group', () => {
-  it('has no leases, and allows no program to touch a server', () => {
+  it('allows no program to touch a server', () => {
     const config = load('    down_after: 2s\n    auth: { password: secret }\n');
-    expect(config.groups[0]).to.include({ isWatched: true, lease: null, downAfterMs: 2000 });
+    expect(config.groups[0]).to.include({ isWatched: true, downAfterMs: 2000 });
     expect(allowlistOf(config, {})).to.equal('');
   });
 

@@ -12,8 +12,9 @@ describe('the latest change of master', () => {
     'successor-selected',
     'promotion-started',
     'server-promoted',
-    'master-changed',
+    'server-unfenced',
     'failover-ended',
+    'master-changed',
   ];
   const namesAfter = (end?: number): string[] => latestChange(events.slice(0, end)).map(({ event }) => event);
 

@@ -43,18 +43,6 @@ describe('a watchdog device that two groups share', () => {
     for (const text of [ofRedis, ofVolume]) expect(text).to.include(`there is no ${device}`);
   });
 
-  it('is not armed before the first lease of a new group', async () => {
-    const asked: string[] = [];
-    const ask = (request: string) => {
-      asked.push(request.split(' ')[0] ?? '');
-      return Promise.resolve({ isAnswered: true, line: 'done' } as const);
-    };
-    const { watchdog } = watchdogWith(ask, { device });
-    await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 800, isProvisional: true });
-    await concernsAfter(watchdog, { kind: 'renew', server: REDIS, untilMs: 5000 });
-    expect(asked).to.deep.equal(['admit', 'renew']);
-  });
-
   it('is disarmed repeatedly until the helper has tried it, and then left alone', async () => {
     const ask = answering('done untried', 'failed busy', 'done', 'failed asked once too often');
     const { watchdog, timers } = watchdogWith(ask, { device });

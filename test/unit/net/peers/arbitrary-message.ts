@@ -35,6 +35,7 @@ const groupState = fc.record({
   pause: orNull(fc.record({ forMs: count, untilUnixMs: timeMs, reason: text })),
   next: orNull(fc.record(members)),
   firstPosition: position,
+  isDisarmed: fc.constant(true),
   sinceUnixMs: timeMs,
 });
 const view = fc.record({
@@ -81,12 +82,13 @@ const refusal = fc.oneof(
   fc.record({ kind: fc.constant('epochPromised'), epoch: anEpoch, to: orNull(monitor) }),
   fc.record({ kind: fc.constantFrom('masterUnfenced', 'masterUp', 'masterDown'), master: server }),
   fc.record({ kind: fc.constant('leasePromised'), localMonitor: monitor, leftMs }),
-  fc.record({ kind: fc.constantFrom('leaseForgotten', 'masterUnfenceable'), leftMs }),
+  fc.record({ kind: fc.constant('leaseForgotten'), leftMs }),
   fc.record({ kind: fc.constant('busy') }),
 );
 const outcome = fc.oneof(
   fc.record({ kind: fc.constantFrom('late', 'changeEnding', 'noMaster') }),
   fc.record({ kind: fc.constant('otherRequest'), change }),
+  fc.record({ kind: fc.constant('masterNotStopped'), master: server, forceCandidate: orNull(server) }),
   fc.record({
     kind: fc.constant('notElected'),
     refusals: fc.array(fc.record({ voter: monitor, refusal }), { maxLength: 3 }),
@@ -100,7 +102,7 @@ const outcome = fc.oneof(
 );
 
 const action = fc.oneof(
-  fc.record({ kind: fc.constant('promote'), server, unfences: fc.boolean(), isReturn: fc.boolean() }),
+  fc.record({ kind: fc.constant('promote'), server, isReturn: fc.boolean() }),
   fc.record({ kind: fc.constant('follow'), server, master: server, keepsClients: fc.boolean() }),
   fc.record({ kind: fc.constant('hold'), server, timeoutMs: timeMs }),
   fc.record({ kind: fc.constant('resume'), server, disconnectsClients: fc.boolean() }),

@@ -29,6 +29,7 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
   masterReplaced: 1,
   noSuccessor: 1,
   paused: 1,
+  masterNotStopped: 1,
   backoff: 1,
   quorumLost: 1,
   switchover: 1,

@@ -4,13 +4,10 @@ import { Redis } from 'ioredis';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { limitsOf } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 import { startPair, closeAll } from '../redis-bed.js';
 
-const FENCED = { timeoutMs: TIMEOUT_MS, unfences: false };
-const OPENED = { timeoutMs: TIMEOUT_MS, unfences: true };
-
-describe('a fenced promotion of a Redis server', () => {
+describe('the promotion of a Redis server', () => {
   afterEach(closeAll);
 
   it('lets no write through at any moment, however often a client tries', async () => {
@@ -28,7 +25,7 @@ describe('a fenced promotion of a Redis server', () => {
     };
     const writing = Promise.all(Array.from({ length: 20 }, write));
     await waitFor('the client is refused by the replica', () => (answers.get('READONLY') ?? 0) > 100);
-    done(await toReplica.promote(FENCED));
+    done(await toReplica.promote(PROMOTE));
     await waitFor('the client is refused by the fence', () => (answers.get('NOREPLICAS') ?? 0) > 100);
     expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
     expect([...answers.keys()].toSorted()).to.deep.equal(['NOREPLICAS', 'READONLY']);
@@ -39,44 +36,42 @@ describe('a fenced promotion of a Redis server', () => {
     client.disconnect();
   });
 
-  it('unfences the server immediately on request, with the limits of the group', async () => {
+  it('is followed by an unfence with the limits of the group, and the server still restarts fenced', async () => {
     const { replica, toReplica } = await startPair();
     done(await toReplica.fence({ timeoutMs: TIMEOUT_MS }));
-    done(await attach(replica.id, { replicaTimeoutSeconds: 4 }).promote(OPENED));
+    const server = attach(replica.id, { replicaTimeoutSeconds: 4 });
+    done(await server.promote(PROMOTE));
+    done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
     expect(await replica.cli('SET', 'key', 'x')).to.equal('OK');
     expect(await limitsOf(replica)).to.equal('0/4');
+    await replica.restart();
+    expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
   });
 
-  for (const order of [FENCED, OPENED]) {
-    it(`makes a server that is promoted ${order.unfences ? 'unfenced' : 'fenced'} start fenced the next time`, async () => {
-      const { replica, toReplica } = await startPair();
-      done(await toReplica.promote(order));
-      await replica.restart();
-      expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
-      expect(await readFile(`${replica.dir}/redis.conf`, 'utf8')).to.include('min-replicas-to-write 1000000');
-    });
-  }
+  it('makes the server start fenced the next time', async () => {
+    const { replica, toReplica } = await startPair();
+    done(await toReplica.promote(PROMOTE));
+    await replica.restart();
+    expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
+    expect(await readFile(`${replica.dir}/redis.conf`, 'utf8')).to.include('min-replicas-to-write 1000000');
+  });
 
   it('changes nothing on a master that never lost its role', async () => {
     const { master, toMaster } = await startPair();
-    done(await toMaster.promote({ ...FENCED, isReturn: true }));
+    done(await toMaster.promote({ ...PROMOTE, isReturn: true }));
     expect(await master.cli('SET', 'key', 'x')).to.equal('OK');
   });
 
-  it('fences or unfences a server that is already a master', async () => {
+  it('fences a server that is already a master', async () => {
     const { master, toMaster } = await startPair();
-    done(await toMaster.promote(FENCED));
+    done(await toMaster.promote(PROMOTE));
     expect(await master.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
-    done(await toMaster.promote(OPENED));
-    expect(await master.cli('SET', 'key', 'x')).to.equal('OK');
   });
 
-  it('fails if CONFIG SET is forbidden, but an unfenced promotion works', async () => {
+  it('fails if CONFIG SET is forbidden', async () => {
     const { replica, toReplica } = await startPair();
     await replica.cli('ACL', 'SETUSER', 'default', '-config|set');
-    expect(notDone(await toReplica.promote(FENCED))).to.include('NOPERM');
+    expect(notDone(await toReplica.promote(PROMOTE))).to.include('NOPERM');
     expect(answered(await toReplica.probe(TIMEOUT_MS)).role).to.equal('replica');
-    done(await toReplica.promote(OPENED));
-    expect(await replica.cli('SET', 'key', 'x')).to.equal('OK');
   });
 });

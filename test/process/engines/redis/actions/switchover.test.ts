@@ -64,6 +64,7 @@ describe('a switchover between Redis servers', () => {
     const { replica, toReplica } = await startPair();
     const reader = await connectTo(replica);
     done(await toReplica.promote(PROMOTE));
+    done(await toReplica.unfence({ timeoutMs: TIMEOUT_MS }));
     expect(await reader.set('key', 'x')).to.equal('OK');
   });
 

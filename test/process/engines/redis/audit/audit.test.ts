@@ -111,7 +111,7 @@ describe('the audit of a Redis server', () => {
   it('reports that a rewrite of the configuration file has failed', async () => {
     const server = await freshRedis('replicaof 127.0.0.1 1');
     renameSync(server.dir, `${server.dir}.away`);
-    const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS, unfences: true });
+    const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS });
     renameSync(`${server.dir}.away`, server.dir);
     expect(promoted.isDone).to.equal(true);
     expect((await watch(server)(isConcerned)).concerns?.[0]?.text).to.include(

@@ -90,12 +90,13 @@ describe('access to Redis', () => {
       done(await one.hold(TIMEOUT_MS, TIMEOUT_MS));
       done(await one.follow(second.id, { ...ORDER, keepsClients: true }));
       done(await two.promote(PROMOTE));
+      done(await two.unfence({ timeoutMs: TIMEOUT_MS }));
       done(await one.resume({ disconnectsClients: true, timeoutMs: TIMEOUT_MS }));
       await waitUntilLinked(one);
       done(await two.fence({ timeoutMs: TIMEOUT_MS }));
       done(await two.dismiss(TIMEOUT_MS));
       done(await two.unfence({ timeoutMs: TIMEOUT_MS }));
-      done(await one.promote({ ...PROMOTE, unfences: false }));
+      done(await one.promote(PROMOTE));
       expect(answered(await one.probe(TIMEOUT_MS)).isFenced).to.equal(true);
       done(await one.follow(second.id, ORDER));
       expect(await first.cli('ACL', 'LOG')).to.equal('');
@@ -118,7 +119,7 @@ describe('access to Redis', () => {
     }
 
     for (const rule of ['+config|get', '+config|set']) {
-      it(`can neither fence nor promote fenced without ${rule}`, async () => {
+      it(`can neither fence nor promote without ${rule}`, async () => {
         const server = await startWithUser(rule);
         const quorate = attach(server.id, { auth: ACL_USER });
         const command = rule.slice(1).replace('|', ' ').toUpperCase();
@@ -129,7 +130,7 @@ describe('access to Redis', () => {
         expect(closed).to.include({ isForbidden: true });
         expect(notDone(closed)).to.match(/NOPERM.*docs\/reference\/redis-acl\.md$/);
         await server.cli('REPLICAOF', '127.0.0.1', '1');
-        const forbidden = await quorate.promote({ ...PROMOTE, unfences: false });
+        const forbidden = await quorate.promote(PROMOTE);
         expect(notDone(forbidden)).to.include('NOPERM');
         expect(forbidden).to.include({ isForbidden: true });
         expect(answered(await quorate.probe(TIMEOUT_MS)).role).to.equal('replica');
@@ -161,7 +162,7 @@ describe('access to Redis', () => {
       });
     }
 
-    for (const rule of ['+config|rewrite', '+client|kill', '+config|get', '+client|setname']) {
+    for (const rule of ['+config|rewrite', '+client|kill', '+client|setname']) {
       it(`can follow and promote without ${rule}`, async () => {
         const [first, second] = [await startWithUser(rule), await startWithUser(rule)];
         const quorate = attach(first.id, { auth: ACL_USER });

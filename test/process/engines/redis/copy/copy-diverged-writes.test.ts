@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { done } from '../../../../kit/contract/engine-contract.js';
 import { freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 import {
   copyInto,
   positionOf,
@@ -14,13 +14,19 @@ import {
 } from '../../../../kit/servers/diverged-writes.js';
 import { closeAll } from '../redis-bed.js';
 
+async function takeOver({ id }: RedisProcess): Promise<void> {
+  const server = attach(id);
+  done(await server.promote(PROMOTE));
+  done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
+}
+
 /** Two servers with a common lineage. `replica` was promoted, and `master` does not know that. */
 async function fork(lines: readonly string[] = []): Promise<{ master: RedisProcess; replica: RedisProcess }> {
   const master = await freshRedis(...lines);
   await master.cli('SET', 'before', 'the fork');
   const replica = await freshReplica(master, ...lines);
   await waitForEqual(master, replica);
-  done(await attach(replica.id).promote(PROMOTE));
+  await takeOver(replica);
   return { master, replica };
 }
 
@@ -54,14 +60,14 @@ describe('copying diverged writes from Redis', () => {
     const second = await freshReplica(master);
     const replica = await freshReplica(master);
     await waitForEqual(master, replica);
-    done(await attach(replica.id).promote(PROMOTE));
+    await takeOver(replica);
     await master.cli('SET', 'before', 'the other fork');
     for (const each of [first, second]) await waitForEqual(master, each);
-    done(await attach(first.id).promote(PROMOTE));
+    await takeOver(first);
     const known = await positionOf(attach(first.id));
     await second.cli('REPLICAOF', first.host, String(first.port));
     await waitForLink(second);
-    done(await attach(second.id).promote(PROMOTE));
+    await takeOver(second);
     await second.cli('SET', 'after', 'both');
     const reference = await positionOf(attach(replica.id));
     const result = await copyInto(files, attach(second.id), { reference, known, mayCopyAll: false });

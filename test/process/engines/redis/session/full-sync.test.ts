@@ -37,7 +37,7 @@ describe('full syncs of a Redis server in a group with leases', () => {
     await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
     expect(await delayOf(server)).to.equal(FOR_EVER);
     await waitFor('no delay', async () => (await toServer.probe(TIMEOUT_MS)) && (await delayOf(server)) === '0');
-    expect(await toServer.promote({ ...OPEN, unfences: false })).to.include({ isDone: true });
+    expect(await toServer.promote(OPEN)).to.include({ isDone: true });
     expect(await delayOf(server)).to.equal('0');
     await server.restart();
     expect(await delayOf(server)).to.equal(FOR_EVER);

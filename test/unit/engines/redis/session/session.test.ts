@@ -120,7 +120,7 @@ describe('Redis session', () => {
     const server = attach(stub.id);
     await server.probe(TIMEOUT_MS);
     isSlow = true;
-    const promoted = server.promote(PROMOTE);
+    const promoted = server.promote({ ...PROMOTE, isReturn: true });
     expect(await server.probe(30)).to.deep.equal({ kind: 'silent' });
     for (const release of held) release();
     expect((await promoted).isDone).to.equal(true);

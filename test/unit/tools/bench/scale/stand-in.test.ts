@@ -49,7 +49,8 @@ describe('stand-in servers', () => {
     await waitFor('b has lost its master', async () => (await b.report()).upstream?.isLinked === false);
     expect(await a.engine.ping(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
 
-    done(await b.engine.promote({ ...LIMIT, unfences: true }));
+    done(await b.engine.promote(LIMIT));
+    done(await b.engine.unfence(LIMIT));
     expect(await b.report()).to.include({ role: 'master', refusal: 'few-replicas' });
     expect((await b.report()).position?.ancestors[0]?.lineage).to.equal(position?.lineage);
     done(await c.engine.follow(b.engine.server, { ...LIMIT, keepsClients: false }));

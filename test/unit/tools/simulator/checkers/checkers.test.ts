@@ -16,7 +16,7 @@ import type { Observer } from '../../../../../tools/simulator/model/cluster.js';
 import { World, type WorldOptions } from '../../../../../tools/simulator/world/world.js';
 import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 describe('the election checker', () => {
   it('detects a decreasing epoch', () => {
@@ -153,10 +153,23 @@ describe('the promotion checker', () => {
     const plan = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
     watch.onEffect?.(world.host(6), writeOf(plan.groupState ?? groupStateOf()));
     watch.onStored?.(world.host(6), plan);
-    const promote = { kind: 'promote', server: S(6), unfences: false, isReturn: false } as const;
+    const promote = { kind: 'promote', server: S(6), isReturn: false } as const;
     expect(() => watch.onEffect?.(world.host(6), promote)).to.throw('1 of 3 disks have the plan');
     watch.onStored?.(world.host(7), plan);
     watch.onEffect?.(world.host(6), promote);
+  });
+
+  it('detects a promotion or an unfence by the monitor of another host', () => {
+    const world = new World();
+    const act = (action: ModelAction, by: number) => () =>
+      watchPromotions(world).onAction?.(world.server(6), action, world.host(by));
+    for (const action of [
+      { kind: 'promote', server: S(6), isReturn: false },
+      { kind: 'unfence', server: S(6) },
+    ] as const) {
+      expect(act(action, 6)).not.to.throw();
+      expect(act(action, 7)).to.throw(`${M(7)} performs "${action.kind}" on ${S(6)}`);
+    }
   });
 
   it('counts the voters that the plan names, not those on the slow disk of the leader', () => {
@@ -166,7 +179,7 @@ describe('the promotion checker', () => {
     const leader = { ...world.host(5), disk: recordOf({ groupState: groupStateOf({ voters: [M(5), M(6)] }) }) };
     watch.onEffect?.(leader, writeOf(plan.groupState ?? groupStateOf()));
     for (const n of [6, 7]) watch.onStored?.(world.host(n), plan);
-    watch.onEffect?.(leader, { kind: 'promote', server: S(7), unfences: false, isReturn: false });
+    watch.onEffect?.(leader, { kind: 'promote', server: S(7), isReturn: false });
   });
 });
 
@@ -211,9 +224,7 @@ describe('the diverged writes checker', () => {
     };
     world.server(5).write(10);
     act(5, { kind: 'follow', server: S(5), master: S(6), keepsClients: true });
-    expect(() => act(6, { kind: 'promote', server: S(6), unfences: false, isReturn: false })).to.throw(
-      'loses 10 bytes',
-    );
+    expect(() => act(6, { kind: 'promote', server: S(6), isReturn: false })).to.throw('loses 10 bytes');
   });
 });
 
@@ -224,30 +235,61 @@ describe('the writer and lease checkers', () => {
     expect(() => world.run(1)).to.throw('accept writes at the same time');
   });
 
-  it('accept a second one if the local monitor of the first died after its host was cut off', () => {
+  it('detect a second one even if the first has lost its local monitor and its network', () => {
     const world = healthyWorld([watchWriters]);
     world.network.cut(5);
     world.kill(5);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
-    world.run(1);
-    expect(world.server(5).isWritable && world.server(6).isWritable).to.equal(true);
-    expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-local-monitor');
-  });
-
-  it('detect a second one if the others knew of the dead local monitor before its host was cut off', () => {
-    const world = healthyWorld([watchWriters]);
-    world.server(5).replicaRule = { minReplicas: 1, withinMs: 1000 };
-    world.kill(5);
-    world.run(4000);
-    world.network.cut(5);
-    Object.assign(world.server(6), { role: 'master', master: null, isFenced: false });
     expect(() => world.run(1)).to.throw('accept writes at the same time');
   });
+
+  it('excuse a disarmed master that an operator has declared stopped, but only until it has stopped', () => {
+    const world = healthyWorld([watchWriters, watchLeases], { settings: { isWatchdogOff: true } });
+    world.network.cut(5);
+    world.kill(5);
+    world.run(5000);
+    expect(world.excused.counts).to.deep.equal({});
+    world.request(6, 'force', { kind: 'force', server: S(6) });
+    world.runUntil('a second master', () => world.server(6).isWritable);
+    expect(world.excused.counts).to.have.keys('one-writer/forced-takeover', 'writes-under-lease/forced-takeover');
+    world.server(5).fence(true);
+    world.run(1);
+    world.server(5).fence(false);
+    expect(() => world.run(1)).to.throw('accept writes at the same time');
+  });
+
+  it('excuse clients that bypass the watchdog for writes without a lease, but not for a second writer', () => {
+    const world = healthyWorld([watchWriters, watchLeases], { watchdog: 'bypassed' });
+    world.kill(5);
+    world.run(3000);
+    expect(world.excused.counts).to.have.keys('writes-under-lease/watchdog-bypassed');
+    world.network.cut(5);
+    expect(() => world.run(5000)).to.throw('accept writes at the same time');
+  });
+
+  for (const [holders, isAccepted] of [
+    [[5], false],
+    [[5, 6], true],
+  ] as const) {
+    it(`${isAccepted ? 'accept' : 'detect'} writes without a lease if ${holders.length} of 3 disks say that the master is disarmed`, () => {
+      const world = healthyWorld([watchLeases]);
+      const { record } = world.state(5);
+      const stored = record.groupState ?? expect.fail();
+      const groupState = { ...stored, version: stored.version + 1, isDisarmed: true } as const;
+      for (const n of [5, 6, 7]) world.pause(n);
+      for (const n of holders) world.host(n).disk = { ...record, groupState };
+      world.server(5).guardedUntilMs = Number.POSITIVE_INFINITY;
+      world.run(3000);
+      if (isAccepted) world.run(1);
+      else expect(() => world.run(1)).to.throw('no majority has promised it a lease');
+      expect([world.server(5).isWritable, world.excused.counts]).to.deep.equal([true, {}]);
+    });
+  }
 
   it('detect a local monitor that plans to leave its server unfenced for longer than the promises last', () => {
     const world = healthyWorld([watchLeases]);
     const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, timeoutMs: 300 } as const;
-    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters have promised');
+    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('no majority has promised it a lease');
   });
 
   it('count the promises of the current voters, even if the disk of the local monitor still has former ones', () => {
@@ -262,7 +304,7 @@ describe('the writer and lease checkers', () => {
   it('detect a server that accepts writes without the promises of a majority', () => {
     const world = healthyWorld([watchLeases]);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
-    expect(() => world.run(1)).to.throw('only 1 of 3 voters have promised');
+    expect(() => world.run(1)).to.throw('no majority has promised it a lease');
   });
 });
 
@@ -314,8 +356,8 @@ function onNeedless(): { watch: Observer; host: Host; world: World } {
   return { watch, host: world.host(6), world };
 }
 
-function healthyWorld(watch: NonNullable<WorldOptions['watch']>): World {
-  const world = new World({ settings: { lease }, watch });
+function healthyWorld(watch: NonNullable<WorldOptions['watch']>, options: WorldOptions = {}): World {
+  const world = new World({ ...options, settings: { lease, ...options.settings }, watch });
   world.run(3000);
   return world;
 }

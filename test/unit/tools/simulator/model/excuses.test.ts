@@ -5,8 +5,8 @@ import { addExcused, ExcuseCounter, EXCUSES } from '../../../../../tools/simulat
 describe('excused cases', () => {
   it('count once while they last, and again after a gap', () => {
     const book = new ExcuseCounter();
-    for (const now of [100, 300, 500, 2000, 2010]) book.note('one-writer/just-returned', now);
-    expect(book.counts).to.deep.equal({ 'one-writer/just-returned': { cases: 2, longestMs: 400 } });
+    for (const now of [100, 300, 500, 2000, 2010]) book.note('one-writer/forced-takeover', now);
+    expect(book.counts).to.deep.equal({ 'one-writer/forced-takeover': { cases: 2, longestMs: 400 } });
   });
 
   it('are added by their reason, with the longest duration', () => {

@@ -51,7 +51,7 @@ describe('a model server', () => {
     const { master, replica } = pair();
     master.write(10);
     replica.replicate(master);
-    replica.promote({ unfences: false, isReturn: false });
+    replica.promote();
     expect(replica.position.ancestors).to.deep.equal([{ lineage: master.position.lineage, forkOffset: 10 }]);
     expect([replica.isFenced, replica.isWritable]).to.deep.equal([true, false]);
     replica.fence(false);
@@ -60,7 +60,8 @@ describe('a model server', () => {
 
   it('copies all data again when it has writes that its master does not have', () => {
     const { master, replica } = pair();
-    replica.promote({ unfences: true, isReturn: false });
+    replica.promote();
+    replica.fence(false);
     replica.write(50);
     replica.follow(master.id);
     replica.replicate(master);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { injectFault } from '../../../../../tools/simulator/scenario/faults.js';
 import { World } from '../../../../../tools/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100 };
 
 describe('two groups in the same processes', () => {
   let first: World;

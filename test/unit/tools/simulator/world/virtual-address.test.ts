@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { watchVirtualAddress } from '../../../../../tools/simulator/checkers/virtual-address.js';
 import { World } from '../../../../../tools/simulator/world/world.js';
 
-const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 } };
+const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100 } };
 
 function worldWith(): World {
   const world = new World({ settings, watch: [watchVirtualAddress] });
