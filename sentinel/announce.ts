@@ -1,7 +1,7 @@
 // Announces a new master to clients (ADR 0014).
 
+import { serversOf } from './kernel/index.js';
 import { ANNOUNCE_TIMEOUT_MS, isMasterWritable } from './fencing/master-writable.js';
-import { serversOf } from './members/members.js';
 import { statusOf } from './show/status.js';
 import { emitEvent, type State } from './state/state.js';
 

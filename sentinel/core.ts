@@ -1,5 +1,6 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
+import { isMember, votersOf, createKernel, kernel } from './kernel/index.js';
 import {
   extendClaim,
   onVirtualAddressMoved,
@@ -33,13 +34,12 @@ import { newGuard } from './state/guard-state.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
-import { mayBeRenewed, onLeased, onRelease } from './lease/lease.js';
+import { mayBeRenewed, onLeased } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
-import { newLeaseState } from './state/lease-state.js';
 import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
 import { isUnsupported } from './members/feature-level.js';
-import { isMember, missedAtMs, votersOf } from './members/members.js';
+import { missedAtMs } from './members/members.js';
 import { enrol, maybeHurry } from './members/liveness.js';
 import { createLiveness, type Liveness } from './state/liveness-state.js';
 import { newSleep } from './state/sleep-state.js';
@@ -52,7 +52,7 @@ import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from
 import { onInspected } from './detection/activity.js';
 import { evaluateMaster } from './detection/verdict.js';
 import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
-import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
+import type { DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './state/pause.js';
@@ -75,27 +75,21 @@ export interface Start {
 }
 
 export function create(config: CoreConfig, start: Start): State {
-  const record = start.record ?? EMPTY_RECORD;
   const { liveness = createLiveness({ now: start.now, unixOffsetMs: config.unixOffsetMs }) } = start;
   const state: State = {
+    ...createKernel(config, start),
     config,
     periods: periodsOf(config),
-    now: start.now,
-    startedAtMs: start.now,
     groupStateSinceMs: start.now,
     unixOffsetMs: config.unixOffsetMs,
-    record,
-    durable: record,
     liveness,
     sleep: newSleep(liveness.groups.size),
     pace: newPace(start.now + config.unixOffsetMs),
-    lease: newLeaseState(config, start),
-    guard: newGuard(start.now),
-    disarm: { isArmed: false, isStopping: false, recordedInEpoch: null },
+    leaseLength: { shorter: null, isRestarting: false, grantedMs: new Map() },
+    guard: newGuard(),
+    isStopping: false,
     tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
-    isRecovering: start.record === null,
-    muted: null,
     disputed: null,
     nextPersistAtMs: null,
     serverHealth: new Map(),
@@ -107,10 +101,9 @@ export function create(config: CoreConfig, start: Start): State {
     isOdownReported: false,
     odownReportedAtMs: 0,
     isDrained: false,
-    pauseBeganMs: start.now - (record.pausedMs ?? 0),
+    pauseBeganMs: start.now - (start.record?.pausedMs ?? 0),
     lasting: { checkedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
-    isHeartbeatDue: true,
     newsSinceMs: null,
     highWaterMarkSavedAtMs: start.now,
     isHighWaterMarkUnsaved: false,
@@ -119,7 +112,6 @@ export function create(config: CoreConfig, start: Start): State {
     tenure: newTenure(),
     enforcement: null,
     lastingUnfenceFailure: null,
-    localMonitors: { groupState: null, byServer: new Map(), own: null },
     joining: new Map(),
     deferredVoteRequests: new Map(),
     connections: { groupState: null, isStale: true, wanted: new Map(), contactedAtMs: start.now },
@@ -129,7 +121,6 @@ export function create(config: CoreConfig, start: Start): State {
     asked: newRemoteActions(),
     divergences: new Map(),
     random: { word: start.seed | 0 },
-    effects: [],
   };
   for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, newPeer());
   enrol(state);
@@ -185,9 +176,10 @@ export function inspect(state: State, now = state.now): GroupSnapshot {
 
 function passTime(state: State, now: number): void {
   const before = state.now;
-  state.now = Math.max(before, now);
+  kernel.passTime(state, now);
   followLinks(state);
   maybeTilt(state, before);
+  if (state.writing === null) state.pace.writingSinceMs = state.now;
 }
 
 /**
@@ -196,7 +188,6 @@ function passTime(state: State, now: number): void {
  * also the order in which the outside world sees them.
  */
 function advance(state: State): void {
-  const before = state.record;
   maintain(state);
   detectFailures(state);
   // Before deciding: a monitor cannot vote against its own master until it has fenced it and released the lease.
@@ -206,7 +197,7 @@ function advance(state: State): void {
   enforceLease(state);
   applyDecisions(state);
   communicate(state);
-  checkInvariants(state, before);
+  checkInvariants(state);
 }
 
 /** Comes first, because it settles whether this monitor may vote, and which periods, peers and servers count. */
@@ -312,7 +303,7 @@ function onInput(state: State, input: Input): void {
     case 'restarting':
       return onRestarting(state);
     case 'stopping':
-      state.disarm.isStopping = true;
+      state.isStopping = true;
       return;
     case 'reconfigured':
       return onReconfigured(state, input);
@@ -343,18 +334,16 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'leased':
       return onLeased(state, from, message);
     case 'release':
-      return onRelease(state, from);
+      return kernel.onRelease(state, from, message.seq);
     case 'voteRequest':
       return onVoteRequest(state, from, message);
     case 'vote':
       return onVote(state, from, message);
     case 'write':
       return onWrite(state, from, message.epoch, message.groupState);
-    case 'written': {
-      const write = 'write' in state.leadership ? state.leadership.write : null;
-      if (onWritten(from, message, write) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
+    case 'written':
+      if (onWritten(state, from, message) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
       return;
-    }
     case 'actionRequest':
       return onActionRequest(state, from, message);
     case 'actionResult': {
@@ -413,6 +402,7 @@ function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>)
   const { action, server, result } = input;
   if (action === 'fence' || action === 'unfence' || action === 'wake') onGuarded(state, { action, server, result });
   if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
+  if ((action === 'follow' || action === 'powerOff') && result.isDone) kernel.onStopped(state, server);
   if (action === 'follow' && result.isDone) healthOf(state, server).isMadeReplica = true;
   if (result.isDone) endAction(state, input, { kind: 'done', position: result.position });
   else endAction(state, input, { kind: 'failed', abortCause: { kind: 'actionFailed', reason: result.reason } });

@@ -1,5 +1,6 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
+import { freeAtMs } from './kernel/index.js';
 import { newsDueAtMs } from './consensus/heartbeat.js';
 import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
 import { catchUpByMs } from './failover/switchover.js';
@@ -8,7 +9,7 @@ import { livenessMs } from './members/members.js';
 import { firstLeaseMs, idleMs, spacedMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
-import { acquireByMs, freeAtMs, leaseEndMs } from './lease/lease.js';
+import { acquireByMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
 /** Minimum interval between ticks. */
@@ -51,7 +52,7 @@ function considerAwake(state: State, consider: (atMs: number) => void): void {
   consider(state.pace.backoffUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
   if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + ANNOUNCE_TIMEOUT_MS);
-  consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
+  consider(state.fence.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
   consider(acquireByMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);

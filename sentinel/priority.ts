@@ -1,7 +1,8 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
+import { localMaster } from './kernel/index.js';
 import { followLinks } from './consensus/renewal.js';
-import { acquireByMs, leaseEndMs, localMaster } from './lease/lease.js';
+import { acquireByMs, leaseEndMs } from './lease/lease.js';
 import type { Input } from './model/input.js';
 import type { Heartbeat } from './model/message.js';
 import { isUndisturbed } from './sleep.js';
@@ -31,9 +32,9 @@ export function priorityOf(state: State, input: Input | null, now: number): Prio
  */
 export function fenceDeadline(state: State): number {
   followLinks(state);
-  const { guard } = state;
-  if (guard.state === 'unfenced' || guard.state === 'unfencing') return leaseEndMs(state);
-  if (guard.state !== 'unknown' || localMaster(state) === null) return Number.POSITIVE_INFINITY;
+  const { fence } = state;
+  if (fence.state === 'unfenced' || fence.state === 'unfencing') return leaseEndMs(state);
+  if (fence.state !== 'unknown' || localMaster(state) === null) return Number.POSITIVE_INFINITY;
   return Math.max(leaseEndMs(state), acquireByMs(state) + 1);
 }
 
@@ -45,9 +46,9 @@ export function beginsBurst(state: State, input: Input): boolean {
   return state.sleep.phase !== 'asleep' && (input.kind === 'received' || input.kind === 'probed');
 }
 
-function isChanging({ leadership, record: { groupState, promised }, guard, unreportedSwitch }: State): boolean {
+function isChanging({ leadership, record: { groupState, promised }, fence, unreportedSwitch }: State): boolean {
   const isElecting = promised > (groupState?.epoch ?? 0) || 'task' in leadership;
-  return isElecting || (groupState?.target ?? unreportedSwitch) !== null || guard.state === 'unfencing';
+  return isElecting || (groupState?.target ?? unreportedSwitch) !== null || fence.state === 'unfencing';
 }
 
 function advancesChange({ config }: State, input: Input): boolean {

@@ -1,32 +1,30 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
+import { isEnough, localServer, kernel } from './kernel/index.js';
 import { enrol } from './members/liveness.js';
-import { isEnough, localServer } from './members/members.js';
 import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
 import type { MonitorId } from './model/ids.js';
-import { save, type State } from './state/state.js';
+import type { State } from './state/state.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 
 export function onReconfigured(state: State, input: Extract<Input, { kind: 'reconfigured' }>): void {
   const before = state.config;
   const config: CoreConfig = { ...input.config, unixOffsetMs: before.unixOffsetMs };
   state.config = config;
-  const relied = state.lease.shorter ?? before.lease;
-  state.lease.shorter = relied.lengthMs < config.lease.lengthMs ? relied : null;
-  state.lease.grantedMs.clear();
+  const relied = state.leaseLength.shorter ?? before.lease;
+  state.leaseLength.shorter = relied.lengthMs < config.lease.lengthMs ? relied : null;
+  state.leaseLength.grantedMs.clear();
   setPeriods(state);
   // A voter grants a longer lease only once that length is on its disk.
-  if (promiseMs(config) > state.record.longestLeaseMs) save(state, {});
+  if (promiseMs(config) > state.record.longestLeaseMs) kernel.saveAnnotations(state, {});
   // Another unfence passes any new limits to the master, and proves that its watchdog is armed.
-  if (state.guard.state === 'unfenced') state.guard = { ...state.guard, minReplicas: null };
+  if (state.fence.state === 'unfenced') state.guard = { ...state.guard, minReplicas: null };
   if (input.hasNewAddresses === true || config.hasVirtualAddress !== before.hasVirtualAddress)
     state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
   // Before the first group state, the members come from the settings.
   state.connections.isStale = true;
-  state.localMonitors.byServer.clear();
-  state.localMonitors.own = null;
 }
 
 /**
@@ -34,19 +32,20 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
  * So they apply only when a majority has granted the longer lease, or when no server depends on the shorter one.
  */
 export function maybeAdoptLongerLease(state: State): void {
-  const { config, lease, now, guard } = state;
-  if (lease.shorter === null) return;
+  const { config, lease, leaseLength, now, fence } = state;
+  if (leaseLength.shorter === null) return;
   const { lengthMs } = config.lease;
-  const grants = (voter: MonitorId): boolean => voter === config.self || (lease.grantedMs.get(voter) ?? 0) >= lengthMs;
+  const grants = (voter: MonitorId): boolean =>
+    voter === config.self || (leaseLength.grantedMs.get(voter) ?? 0) >= lengthMs;
   const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
-  const isIdle = lease.heldUntilMs <= now && (guard.state === 'fenced' || localServer(state) === null);
+  const isIdle = lease.heldUntilMs <= now && (fence.state === 'fenced' || localServer(state) === null);
   if (!isHeld && !isIdle) return;
-  lease.shorter = null;
+  leaseLength.shorter = null;
   setPeriods(state);
 }
 
 function setPeriods(state: State): void {
-  const { shorter } = state.lease;
+  const { shorter } = state.leaseLength;
   const periods = periodsOf(shorter === null ? state.config : { ...state.config, lease: shorter });
   state.periods = {
     ...periods,

@@ -1,24 +1,15 @@
 // Puts a group to sleep while nothing changes. It then sends no heartbeats of its own, and takes a full step only when
 // an input, a link or a timeout gives it a reason. No promise depends on whether a group sleeps.
 
+import { localMaster, isMember, localMonitorOf, localServer, serversOf, votersOf } from './kernel/index.js';
 import { summaryOf } from './consensus/heartbeat.js';
 import { acknowledgementsOf } from './detection/acknowledgements.js';
 import { isAtRest, isHealthy, patienceMs } from './detection/probe.js';
 import { isVirtualAddressSettled, virtualAddressNotes } from './fencing/virtual-address.js';
 import { requestedLengthMs } from './lease/lease-length.js';
-import { holdsLease, localMaster } from './lease/lease.js';
-import {
-  hasQuorum,
-  isLive,
-  isMember,
-  livenessMs,
-  localMonitorOf,
-  localServer,
-  serversOf,
-  votersOf,
-  whyCannotPromise,
-} from './members/members.js';
-import { disarmStep } from './fencing/disarm.js';
+import { holdsLease } from './lease/lease.js';
+import { hasQuorum, isLive, livenessMs, whyCannotPromise } from './members/members.js';
+import { disarmStep } from './lease/disarm.js';
 import { promiseMs } from './model/config.js';
 import { isAdjusted } from './fencing/guard.js';
 import { compareGroupStates, isAtRest as isSettled, type GroupState } from './model/group-state.js';
@@ -69,14 +60,15 @@ export function isRoutine(state: State, input: Input): boolean {
 
 /** Whether a sleeping group can skip the full step, because time and the links have changed nothing. */
 export function isUndisturbed(state: State): boolean {
-  const { sleep, lease, now } = state;
+  const { sleep, lease, promises, now } = state;
   if (sleep.phase !== 'asleep' || state.isHeartbeatDue || now >= sleep.untilMs) return false;
   for (const [monitor, peer] of state.peers) {
     if (isLive(state, peer) !== sleep.present.includes(monitor)) return false;
     if (isMember(state, monitor) && !isHeardOnLinkAlone(state, monitor, peer)) return false;
   }
   for (const health of state.serverHealth.values()) if (isOverdue(state, health)) return false;
-  if (whyCannotPromise(state) !== null || (lease.given?.isRenewed === true && now >= lease.given.untilMs)) return false;
+  if (whyCannotPromise(state) !== null || (promises.given?.isRenewed === true && now >= promises.given.untilMs))
+    return false;
   return lease.request === null || isLeaseSteady(state);
 }
 
@@ -90,11 +82,11 @@ function isSameReport(before: ServerReport | null, report: ServerReport): boolea
 
 /** Whether nothing is in progress, and the master works. Replicas and monitors may be down. */
 function isQuiet(state: State): boolean {
-  const { record, lease, now } = state;
+  const { record, promises, now } = state;
   const { groupState } = record;
   if (groupState === null || !isAtRest(state) || !isSettled(groupState) || hasOpenWork(state)) return false;
   if (record.promised !== groupState.epoch || state.durable.groupState !== groupState) return false;
-  if (now < lease.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
+  if (now < promises.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>
     health.process === null &&
     !health.isDropped &&
@@ -108,7 +100,7 @@ function hasOpenWork(state: State): boolean {
   const { required, guaranteed } = acknowledgementsOf(state);
   return (
     joining.size + deferredVoteRequests.size + asked.open.size + divergences.size > 0 ||
-    (state.reset ?? state.lease.shorter ?? lasting.refusal) !== null ||
+    (state.reset ?? state.leaseLength.shorter ?? lasting.refusal) !== null ||
     (soleVoterStep(state) ?? disarmStep(state)) !== null ||
     required !== guaranteed ||
     required !== (config.acknowledgements ?? required) ||
@@ -126,15 +118,15 @@ function isOverdue(state: State, health: ServerHealth): boolean {
 
 /** Whether the local server is fenced or unfenced as it should be, under a lease that the links renew. */
 function isGuardSteady(state: State, { master }: GroupState): boolean {
-  const { config, guard, lease, record } = state;
+  const { config, fence, promises, record } = state;
   if (config.isCluster === true) return true;
   // The length on disk shrinks only while requests are processed.
-  const { localMonitor = config.self, lengthMs = 0 } = lease.given ?? {};
+  const { localMonitor = config.self, lengthMs = 0 } = promises.given ?? {};
   const reportedMs = state.peers.get(localMonitor)?.heartbeat?.longestLeaseMs ?? 0;
   if (record.longestLeaseMs >= 2 * Math.max(promiseMs(config), lengthMs, reportedMs)) return false;
-  if (localMaster(state) !== null) return guard.state === 'unfenced' && isAdjusted(state) && isLeaseSteady(state);
-  const isFenced = localServer(state) === null || guard.state === 'fenced';
-  return isFenced && (localMonitorOf(state, master) === null || lease.given?.isRenewed === true);
+  if (localMaster(state) !== null) return fence.state === 'unfenced' && isAdjusted(state) && isLeaseSteady(state);
+  const isFenced = localServer(state) === null || fence.state === 'fenced';
+  return isFenced && (localMonitorOf(state, master) === null || promises.given?.isRenewed === true);
 }
 
 function isLeaseSteady(state: State): boolean {

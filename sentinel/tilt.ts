@@ -26,8 +26,7 @@ export function maybeTilt(state: State, before: number): void {
   }
   state.pace.suspendedAtMs = state.now - gapMs / 2;
   // The suspension says nothing about disk latency.
-  const { writing } = state.pace;
-  if (writing !== null) state.pace.writing = { ...writing, sinceMs: writing.sinceMs + gapMs };
+  state.pace.writingSinceMs += gapMs;
   state.corrections.clear();
   // The next heartbeats reveal the leader. The wait excludes disk latency, or one stalled disk would keep every monitor
   // from leading.

@@ -1,9 +1,10 @@
 // Limits how many groups form or fail over at the same time. If hundreds began at once, each would wait for all others
 // at every message: leaders would time out, and a new group's master would be fenced before its first lease.
 
+import { isEnough, localServer } from '../kernel/index.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
-import { isEnough, livenessMs, localServer } from '../members/members.js';
+import { livenessMs } from '../members/members.js';
 import type { Cause } from '../state/leadership.js';
 import { hasManyGroups, linkTo, longestBacklogMs, type Liveness } from '../state/liveness-state.js';
 import type { State } from '../state/state.js';
@@ -59,11 +60,11 @@ function isSeekingMaster(state: State): boolean {
 
 /** A local server that may accept writes needs attention even without a majority. */
 function isWaiting(state: State): boolean {
-  const { liveness, leadership, guard, config } = state;
+  const { liveness, leadership, fence, config } = state;
   if (!hasManyGroups(liveness) || config.isCluster === true) return false;
   if (leadership.state === 'looking')
     return takesTurns(leadership.cause) && leadership.campaignAtMs !== null && leadership.isAdmitted !== true;
-  return (guard.state === 'fenced' || localServer(state) === null) && isCutOff(state);
+  return (fence.state === 'fenced' || localServer(state) === null) && isCutOff(state);
 }
 
 /** By the links alone: a peer whose link is heard again counts in the group only after an exchange of heartbeats. */

@@ -1,5 +1,6 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
+import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { leasableMaster } from '../detection/busy-master.js';
 import { probeNow } from '../detection/probe.js';
@@ -11,26 +12,9 @@ import { isCrowded } from './admission.js';
 import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import {
-  holdsLease,
-  isUnusable,
-  localMaster,
-  leaseEndMs,
-  leaseForbids,
-  leaseInUse,
-  abstainsMsOf,
-} from '../lease/lease.js';
-import { disarmStep, isUnstoppable } from '../fencing/disarm.js';
-import {
-  canLead,
-  isEnough,
-  isPresent,
-  localMonitorOf,
-  mutedReason,
-  needed,
-  serversOf,
-  usableVoters,
-} from '../members/members.js';
+import { holdsLease, isUnusable, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
+import { disarmStep, isUnstoppable } from '../lease/disarm.js';
+import { canLead, isPresent, mutedReason, needed, usableVoters } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
 import {
   agreementMs,

@@ -1,29 +1,31 @@
-// Leader election: requesting, granting and counting votes. README.md lists the voting rules.
+// When to grant a vote that the kernel allows, and when to give up an election. README.md lists the voting rules.
 
+import { invariant } from '../model/invariant.js';
+import {
+  electorates,
+  isEnough,
+  localMonitorOf,
+  neededOf,
+  votersOf,
+  hasWon,
+  whyNoVote,
+  voteOf,
+  kernel,
+} from '../kernel/index.js';
 import { activityOf } from '../detection/activity.js';
 import { countAgreeing } from '../detection/verdict.js';
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { freeAtMs, isUnusable, leaseForbids } from '../lease/lease.js';
-import {
-  electorates,
-  isEnough,
-  isPresent,
-  localMonitorOf,
-  mutedReason,
-  neededOf,
-  quorumOf,
-  votersOf,
-} from '../members/members.js';
-import { isSameElectorate } from '../members/membership.js';
+import { isUnusable } from '../lease/lease.js';
+import { isPresent, mutedReason, quorumOf } from '../members/members.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
 import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { sendHeartbeatSoon, emitEvent, save, send, sendAll, type State } from '../state/state.js';
+import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -33,13 +35,13 @@ import { healthOf } from '../state/server-health.js';
  */
 export function campaign(state: State, intent: Intent): Campaigning {
   const epoch = (highestKnown(state) + 1) as Epoch;
-  save(state, { promised: epoch, votedFor: state.config.self });
+  invariant(kernel.campaign(state, epoch), 'a monitor campaigns only when it may vote for itself');
   emitEvent(state, { kind: 'epochPromised', epoch });
   emitEvent(state, { kind: 'electionStarted', epoch });
   emitEvent(state, { kind: 'voteGranted', epoch, monitor: state.config.self });
-  const own = answer(state, epoch, null);
+  const own = voteOf(state, epoch, null);
   const votes = new Map([[state.config.self, own]]);
-  const asked = { electorates: electorates(state), votes, sinceMs: state.now, askedAtMs: state.now };
+  const asked = { votes, sinceMs: state.now, askedAtMs: state.now };
   return requestVotes(state, { state: 'campaigning', epoch, intent, ...asked });
 }
 
@@ -79,23 +81,20 @@ function isPromiseExpiring(state: State, refusal: VoteRefusal | null): boolean {
 }
 
 function decideVote(state: State, from: MonitorId, { epoch, refusal }: Pick<Vote, 'epoch' | 'refusal'>): void {
-  if (refusal === null) grant(state, from, epoch);
-  send(state, from, answer(state, epoch, refusal));
-}
-
-/**
- * Whether the set of voters has changed during the campaign. If so, it must restart in a new epoch: the old votes could
- * elect a second leader for this one.
- */
-export function haveVotersChanged(state: State, { electorates: asked }: Campaigning): boolean {
-  const deciding = electorates(state);
-  return deciding.length !== asked.length || deciding.some((voters, n) => !isSameElectorate(voters, asked[n] ?? []));
+  const isNew = epoch > state.record.promised;
+  kernel.vote(state, from, epoch, refusal);
+  if (refusal !== null) return;
+  // A new vote is sent only once it is on disk, so the candidate's timeout starts in `onPersisted`.
+  if (!isNew) state.standDownUntilMs = state.now + leaderTimeoutMs(state);
+  else {
+    emitEvent(state, { kind: 'epochPromised', epoch });
+    emitEvent(state, { kind: 'voteGranted', epoch, monitor: from });
+    sendHeartbeatSoon(state);
+  }
 }
 
 export function tally(state: State, leadership: Campaigning): 'won' | 'lost' | 'open' {
-  // A candidate that forgot its own vote could lead the same epoch twice.
-  const hasOwnVote = hasVoted(state, state.config.self, leadership);
-  if (hasOwnVote && isEnough(state, (voter) => hasVoted(state, voter, leadership))) return 'won';
+  if (hasWon(state)) return 'won';
   // Another candidate has won, although the refusals have not all arrived.
   if (state.record.groupState?.epoch === leadership.epoch) return 'lost';
   return electorates(state).some((voters) => isLostAmong(state, voters, leadership)) ? 'lost' : 'open';
@@ -111,11 +110,6 @@ export function isWinning(state: State, { epoch, votes }: Campaigning): boolean 
     const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
     return votes.get(voter)?.isGranted ?? (beat?.promised === epoch && beat.muted === null);
   });
-}
-
-function hasVoted({ config, durable }: State, voter: MonitorId, { epoch, votes }: Campaigning): boolean {
-  if (voter !== config.self) return votes.get(voter)?.isGranted === true;
-  return durable.promised === epoch && durable.votedFor === voter;
 }
 
 /**
@@ -136,6 +130,7 @@ export function onVote(state: State, from: MonitorId, vote: Vote): void {
     peer.heartbeat = { ...peer.heartbeat, promised: vote.promised };
   }
   if (vote.groupState !== null) onGroupState(state, from, vote.groupState);
+  kernel.onVote(state, from, vote);
   const { leadership } = state;
   if (leadership.state === 'campaigning' && vote.epoch === leadership.epoch) leadership.votes.set(from, vote);
 }
@@ -155,17 +150,14 @@ function restoresLostMaster(state: State, request: string): boolean {
 
 /** The rule that forbids the vote, or null. */
 function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
-  const { promised, votedFor, groupState } = state.record;
+  const master = state.record.groupState?.master;
   const muted = mutedReason(state, state.config.self);
   if (muted !== null) return { kind: 'muted', cause: muted };
-  if (!votersOf(state).includes(from)) return { kind: 'notVoter', candidate: from };
-  const isGone = request.epoch < promised || (request.epoch === promised && votedFor !== from);
-  if (isGone && isRuleOn(state.config, 'one-vote-an-epoch')) {
-    return { kind: 'epochPromised', epoch: promised, to: votedFor };
-  }
-  if (groupState !== null && !isFencedHere(state, groupState.master))
-    return { kind: 'masterUnfenced', master: groupState.master };
-  return leaseForbids(state, from) ?? whyNotNow(state, from, request);
+  const refusal = whyNoVote(state, from, request.epoch);
+  if (refusal !== null && !('leftMs' in refusal)) return refusal;
+  // The virtual addresses must be gone too.
+  if (master !== undefined && !isFencedHere(state, master)) return { kind: 'masterUnfenced', master };
+  return refusal ?? whyNotNow(state, from, request);
 }
 
 /**
@@ -198,21 +190,3 @@ function isUnrecoverableBy(state: State, master: ServerId, candidate: MonitorId)
 
 /** In `looking`, the monitor is only waiting for its turn. */
 const NOT_BUSY: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'looking']);
-
-function grant(state: State, to: MonitorId, epoch: Epoch): void {
-  const isNew = epoch > state.record.promised;
-  // A new vote is sent only once it is on disk, so the candidate's timeout starts in `onPersisted`.
-  if (!isNew) state.standDownUntilMs = state.now + leaderTimeoutMs(state);
-  else {
-    save(state, { promised: epoch, votedFor: to });
-    emitEvent(state, { kind: 'epochPromised', epoch });
-    emitEvent(state, { kind: 'voteGranted', epoch, monitor: to });
-    sendHeartbeatSoon(state);
-  }
-}
-
-function answer(state: State, epoch: Epoch, refusal: VoteRefusal | null): Vote {
-  const { promised, groupState, highWaterMark } = state.record;
-  const freeInMs = Math.max(0, Math.ceil(freeAtMs(state) - state.now));
-  return { kind: 'vote', epoch, isGranted: refusal === null, refusal, freeInMs, promised, groupState, highWaterMark };
-}

@@ -1,7 +1,7 @@
 // Rejects implausibly high epochs, so that one faulty peer cannot disrupt the group.
 
+import { votersOf } from '../kernel/index.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { votersOf } from '../members/members.js';
 import { peersNeededToRecover } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';

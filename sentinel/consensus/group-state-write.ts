@@ -1,28 +1,33 @@
 // Replicates the group state: the leader writes a version, voters store it, and lagging monitors catch up.
 
+import { invariant } from '../model/invariant.js';
+import {
+  isEnough,
+  serversOf,
+  currentVoters,
+  localMonitorOf,
+  isBoundByFormerVoters,
+  isSameElectorate,
+  masterFence,
+  send,
+  isLocalServer,
+  kernel,
+  type Annotations,
+} from '../kernel/index.js';
 import { restoreAfterPromotion } from '../state/restore.js';
 import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
-import { leadsEpoch } from './heartbeat.js';
-import { firstDisarm } from '../fencing/disarm.js';
-import { dropLease, onSameGroupState } from '../lease/lease.js';
+import { firstDisarm } from '../lease/disarm.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isPresent, whyCannotPromise, serversOf, currentVoters, localMonitorOf } from '../members/members.js';
-import {
-  reportMemberChanges,
-  isBoundByFormerVoters,
-  isSameElectorate,
-  maybeReportRemoval,
-} from '../members/membership.js';
+import { isPresent, whyCannotPromise } from '../members/members.js';
+import { reportMemberChanges, maybeReportRemoval } from '../members/membership.js';
 import type { Written } from '../model/message.js';
 import { leaderTimeoutMs } from '../members/pace.js';
-import type { DurableRecord } from '../model/record.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { masterFence } from '../detection/witnesses.js';
-import { sendHeartbeatSoon, emitEvent, save, send, sendAll, type State } from '../state/state.js';
-import { currentPause, noteNewPause } from '../state/pause.js';
+import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
+import { currentPause, isNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { activityOf } from '../detection/activity.js';
 import { newTenure } from '../state/tenure.js';
@@ -120,7 +125,9 @@ function disarmAfter(state: State, { master, amendment }: GroupStateChange): Ame
   const { groupState } = state.record;
   if (groupState === null) return firstDisarm(state, master);
   const { isDisarmed } = { ...groupState, ...amendment };
-  return isDisarmed === true && master === groupState.master ? { isDisarmed } : {};
+  // The successor's own monitor saves an amendment, for which the clients would have to wait.
+  const isKept = master === groupState.master ? isDisarmed : state.config.isWatchdogOff && isLocalServer(state, master);
+  return isKept === true ? { isDisarmed: true } : {};
 }
 
 /** Records a master that is being replaced before it proved stable. */
@@ -148,15 +155,18 @@ function isLoss({ record: { groupState } }: State, { phase }: GroupStateChange):
 
 /** Stores the group state locally and on all voters, in parallel. */
 export function startWrite(state: State, groupState: GroupState): Write {
-  adopt(state, groupState, null);
-  const write: Write = { groupState, stored: new Set(), refused: new Set(), sentAtMs: state.now };
+  adopt(state, groupState, null, (annotations) => {
+    const rule = kernel.write(state, groupState, annotations);
+    invariant(rule === null, rule ?? '');
+  });
+  const write: Write = { groupState, refused: new Set(), sentAtMs: state.now };
   sendAll(state, { kind: 'write', epoch: groupState.epoch, groupState });
   return write;
 }
 
 /** Stores and broadcasts a group state without a majority. Used only by a reset. */
 export function impose(state: State, groupState: GroupState): void {
-  adopt(state, groupState, null, { promised: groupState.epoch, votedFor: state.config.self });
+  adopt(state, groupState, null, (annotations) => kernel.impose(state, groupState, annotations));
   sendAll(state, { kind: 'groupState', groupState });
 }
 
@@ -164,23 +174,17 @@ export function impose(state: State, groupState: GroupState): void {
 export function resendWrite(state: State, write: Write): void {
   write.sentAtMs = state.now;
   for (const [to, peer] of state.peers) {
-    if (!peer.isLinked || write.stored.has(to)) continue;
+    if (!peer.isLinked || state.written?.stored.has(to) === true) continue;
     send(state, to, { kind: 'write', epoch: write.groupState.epoch, groupState: write.groupState });
   }
-}
-
-/** Whether the group state is durable on enough voters that every later leader will find it. */
-export function isStoredByMajority(state: State, write: Write): boolean {
-  const isStored = (voter: MonitorId): boolean =>
-    voter === state.config.self ? isStoredHere(state, write.groupState) : write.stored.has(voter);
-  return isEnough(state, isStored) || !isRuleOn(state.config, 'group-state-on-majority');
 }
 
 /**
  * Whether enough voters have stored the group state or are still writing it, in which case the leader keeps waiting. A
  * voter bound by an old promise does not count: it may have to refuse for up to a minute.
  */
-export function isBeingStored(state: State, { groupState, stored, refused }: Write): boolean {
+export function isBeingStored(state: State, { groupState, refused }: Write): boolean {
+  const stored = state.written?.stored ?? new Set();
   return isEnough(state, (voter) => {
     if (voter === state.config.self) return !isBoundByFormerVoters(state, groupState);
     if (stored.has(voter) || refused.has(voter)) return stored.has(voter);
@@ -189,39 +193,24 @@ export function isBeingStored(state: State, { groupState, stored, refused }: Wri
   });
 }
 
-function isStoredHere(state: State, groupState: GroupState): boolean {
-  return compareGroupStates(state.durable.groupState, groupState) >= 0 && !isBoundByFormerVoters(state, groupState);
-}
-
 /** Stores a leader's write, unless this monitor has promised a higher epoch. */
 export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
   if (whyCannotPromise(state) !== null || isImpossible(state, epoch)) return;
   if (groupState.epoch !== epoch || !isWellFormed(groupState) || isForeign(state, from, groupState)) return;
-  const { promised } = state.record;
-  const isStored = epoch >= promised && !isBoundByFormerVoters(state, groupState);
-  if (isStored) {
-    const votedFor = epoch > promised ? null : state.record.votedFor;
-    if (compareGroupStates(groupState, state.record.groupState) > 0)
-      adopt(state, groupState, from, { promised: epoch, votedFor });
-    else if (epoch > promised) save(state, { promised: epoch, votedFor });
-    state.standDownUntilMs = state.now + leaderTimeoutMs(state);
-  }
-  const answer = {
-    kind: 'written',
-    epoch,
-    version: groupState.version,
-    isStored,
-    promised: state.record.promised,
-  } as const;
-  send(state, from, answer);
+  adopt(state, groupState, from, (annotations) => {
+    if (kernel.onWrite(state, from, groupState, annotations))
+      state.standDownUntilMs = state.now + leaderTimeoutMs(state);
+  });
 }
 
 /**
  * Counts a voter's reply to a write. Returns true if the voter has promised a higher epoch, which deposes this leader.
  */
-export function onWritten(from: MonitorId, answer: Written, write: Write | null): boolean {
+export function onWritten(state: State, from: MonitorId, answer: Written): boolean {
+  const write = 'write' in state.leadership ? state.leadership.write : null;
+  kernel.onWritten(state, from, answer);
   if (write === null || answer.epoch !== write.groupState.epoch) return false;
-  if (answer.version === write.groupState.version) (answer.isStored ? write.stored : write.refused).add(from);
+  if (answer.version === write.groupState.version && !answer.isStored) write.refused.add(from);
   return !answer.isStored && answer.promised > answer.epoch;
 }
 
@@ -232,9 +221,7 @@ export function onWritten(from: MonitorId, answer: Written, write: Write | null)
 export function onGroupState(state: State, from: MonitorId, groupState: GroupState): void {
   if (isImpossible(state, groupState.epoch) || !isWellFormed(groupState)) return;
   if (compareGroupStates(groupState, state.record.groupState) <= 0 || isForeign(state, from, groupState)) return;
-  // Nobody else writes in an epoch that this monitor leads.
-  if (leadsEpoch(state) === groupState.epoch) return;
-  adopt(state, groupState, from);
+  if (!adopt(state, groupState, from, (annotations) => kernel.learn(state, from, groupState, annotations))) return;
   // A change is in progress, so give its leader time to finish.
   if (groupState.phase !== 'stable') state.standDownUntilMs = state.now + leaderTimeoutMs(state);
 }
@@ -272,38 +259,43 @@ function isForeign(state: State, from: MonitorId, { voters, next, former }: Grou
   return true;
 }
 
-/** Stores `groupState`, and emits events for what has changed. */
-function adopt(state: State, groupState: GroupState, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
+/** Offers `groupState` to the kernel by calling `store`. Returns whether the kernel has stored it. */
+function adopt(
+  state: State,
+  groupState: GroupState,
+  from: MonitorId | null,
+  store: (also: Annotations) => void,
+): boolean {
   const before = state.record.groupState;
-  const isNewMaster = before !== null && before.master !== groupState.master;
-  const highWaterMark =
-    before === null || isNewTenure(before, groupState)
-      ? firstHighWaterMark(state, groupState)
-      : state.record.highWaterMark;
-  // The group state proves that its epoch had a leader, so this monitor can no longer vote in that epoch or an earlier
-  // one.
-  const isLater = groupState.epoch > state.record.promised;
-  const { promised, votedFor } = isLater ? { promised: groupState.epoch, votedFor: null } : state.record;
-  noteNewPause(state, groupState);
-  save(state, { groupState, highWaterMark, promised, votedFor, ...extra });
+  const isPauseNew = isNewPause(state, groupState);
+  const isFirst = before === null || isNewTenure(before, groupState);
+  store({
+    ...(isFirst && { highWaterMark: firstHighWaterMark(state, groupState) }),
+    ...(isPauseNew && { pausedMs: 0 }),
+  });
+  if (state.record.groupState === before) return false;
+  if (isPauseNew) state.pauseBeganMs = state.now;
+  onAdopted(state, before, groupState, from);
+  return true;
+}
+
+function onAdopted(state: State, before: GroupState | null, groupState: GroupState, from: MonitorId | null): void {
   // Nobody gets a lease under the plan of a failover, but its leader may wait to hear of the old master's fence.
   if (groupState.phase === 'promoting' && masterFence(state) === null) sendHeartbeatSoon(state);
   else state.isHeartbeatDue = true;
   if (before === null) state.groupStateSinceMs = state.now;
-  if (groupState.isDisarmed !== true) state.disarm.recordedInEpoch = null;
   state.corrections.clear();
   state.enforcement = null;
   reportMemberChanges(state, before, groupState);
   maybeReportRemoval(state, before);
   wantReports(state);
   if (isNewTenure(before, groupState)) probeSoon(state, groupState.master);
-  if (isNewMaster) {
+  if (before !== null && before.master !== groupState.master) {
     state.isOdown = false;
     state.isOdownReported = false;
     state.tenureSinceMs = state.now;
     state.tenure = newTenure(activityOf(state, before.master) !== null);
-    dropLease(state);
-    if (from !== null) onSameGroupState(state, from);
+    state.leaseLength.grantedMs.clear();
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
     state.unreportedSwitch = {
       from: state.unreportedSwitch?.from ?? before.master,

@@ -1,31 +1,24 @@
 // Sends and receives heartbeats, which carry a monitor's view of the servers and its lease request.
 
+import {
+  abstainsUntilMs,
+  localMaster,
+  isMember,
+  localMonitorOf,
+  serversOf,
+  masterFence,
+  send,
+  kernel,
+} from '../kernel/index.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import {
-  abstainsUntilMs,
-  heldMs,
-  localMaster,
-  onLeaseRequest,
-  onSameGroupState,
-  promiseLeft,
-  requestLease,
-} from '../lease/lease.js';
-import {
-  isLive,
-  isMember,
-  isPresent,
-  liveVoters,
-  localMonitorOf,
-  whyCannotPromise,
-  serversOf,
-} from '../members/members.js';
+import { heldMs, onLeaseRequest, promiseLeft, requestLease } from '../lease/lease.js';
+import { isLive, isPresent, liveVoters, whyCannotPromise } from '../members/members.js';
 import type { Heartbeat, View } from '../model/message.js';
 import { checkForStaleState } from './persistence.js';
 import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
 import { isProbedRarely, probeSoon } from '../detection/probe.js';
-import { standingOf } from '../members/liveness.js';
 import { linkTo } from '../state/liveness-state.js';
 import { wantsLease } from './renewal.js';
 import { isAbandoned } from '../detection/reach.js';
@@ -33,9 +26,8 @@ import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { localVerdict } from '../detection/past-failures.js';
 import { localUnfenceFailure } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
-import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { emitEvent, send, type Peer, type State } from '../state/state.js';
+import { emitEvent, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';
 
@@ -149,7 +141,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   peer.isIgnored = false;
   const wasLive = isLive(state, peer);
   for (const view of beat.views) maybeVerify(state, peer, view);
-  const standing = standingOf(state, from, beat.withdrawals);
+  const standing = kernel.standingOf(state, from, beat.withdrawals);
   Object.assign(peer, { heartbeat: beat, heardAtMs: state.now, heartbeatAtMs: state.now, standing });
   // The peer cannot sleep until it knows that this heartbeat has arrived.
   if (state.sleep.phase === 'asleep' && beat.rest !== 'asleep') state.isHeartbeatDue = true;
@@ -166,10 +158,8 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   }
   sendNewerGroupState(state, from, peer);
   const { groupState } = state.record;
-  if (compareGroupStates(groupState, beat.version) === 0) {
-    onSameGroupState(state, from);
-    onPeerPaused(state, beat.pausedMs ?? 0);
-  }
+  kernel.onHeartbeat(state, from, beat);
+  if (compareGroupStates(groupState, beat.version) === 0) onPeerPaused(state, beat.pausedMs ?? 0);
   if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 

@@ -1,7 +1,8 @@
 // Applies the heartbeats of the links to a group, and ends renewals whose conditions no longer hold.
 
+import { kernel } from '../kernel/index.js';
 import { isAbandoned, shouldAbandon } from '../detection/reach.js';
-import { applyRenewals, mayGrant, mayRequest, stopRenewing, stopRequesting } from '../lease/lease.js';
+import { mayRequest, wantsToGrant } from '../lease/lease.js';
 import { isLive } from '../members/members.js';
 import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -19,7 +20,8 @@ export function followLinks(state: State): void {
     const untilMs = (peer.standing.end ?? link).heardAtMs + waitMs(liveness.load) + waitMs(link.load);
     peer.heardAtMs = Math.max(peer.heardAtMs, Math.min(link.heardAtMs, untilMs));
   }
-  applyRenewals(state);
+  // While the requests alternate, each causes a withdrawal, which must not cause the next request.
+  if (kernel.applyRenewals(state) && state.leaseLength.shorter === null) state.isHeartbeatDue = true;
   // Many groups only lengthen their leases. Switching them all over would delay the monitor even more.
   const isLate = isTooLate(state, liveness.load.lateMs) && !hasManyGroups(liveness);
   pace.lateSinceMs = isLate ? (pace.lateSinceMs ?? state.now) : null;
@@ -32,25 +34,21 @@ export function followLinks(state: State): void {
 export function wantsLease(state: State): boolean {
   const master = state.record.groupState?.master;
   if (master === undefined || !mayRequest(state)) return false;
-  return !shouldAbandon(state, master) || (healthOf(state, master).process !== null && state.guard.state !== 'fenced');
+  return !shouldAbandon(state, master) || (healthOf(state, master).process !== null && state.fence.state !== 'fenced');
 }
 
-/**
- * Runs at the end of each full step, so no heartbeat is acknowledged between a vote and the withdrawal. A renewal thus
- * needs everything that the first grant needed.
- */
+/** Ends the request, or the renewal of a promise, that this monitor would not make again. */
 export function reviewRenewals(state: State): void {
   const { lease, record, config } = state;
   // A peer that was absent counts again only with a new heartbeat.
   for (const peer of state.peers.values()) if (!isLive(state, peer)) peer.standing = null;
   if (lease.request !== null && (lease.request.groupState !== record.groupState || !wantsLease(state)))
-    stopRequesting(state);
-  const { given } = lease;
+    kernel.stopRequesting(state);
+  const { given } = state.promises;
   if (given?.isRenewed !== true || given.localMonitor === config.self) return;
   const { heartbeat = null, standing = null } = state.peers.get(given.localMonitor) ?? {};
   const isRequested = standing?.end === null && heartbeat !== null && heartbeat.lease !== null;
-  const isCurrent = state.now < given.untilMs && given.groupState === record.groupState;
   const isAllowed =
-    isRequested && mayGrant(state, given.localMonitor, heartbeat) && !isAbandoned(state, given.groupState.master);
-  if (!(isCurrent && isAllowed) && isRuleOn(config, 'withdraw-grant')) stopRenewing(state);
+    isRequested && wantsToGrant(state, given.localMonitor, heartbeat) && !isAbandoned(state, given.groupState.master);
+  if (!(state.now < given.untilMs && isAllowed) && isRuleOn(config, 'withdraw-grant')) kernel.stopRenewing(state);
 }

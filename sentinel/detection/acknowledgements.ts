@@ -1,8 +1,7 @@
 // Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
 // than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
 
-import { localMaster } from '../lease/lease.js';
-import { serversOf } from '../members/members.js';
+import { localMaster, serversOf } from '../kernel/index.js';
 import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';

@@ -1,6 +1,7 @@
 // Tells a busy server from a dead one. Only its local monitor can, by looking at the process, and it tells the others.
 
-import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
+import { isLocalServer, localMonitorOf } from '../kernel/index.js';
+import { isPresent } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';

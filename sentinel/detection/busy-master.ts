@@ -1,7 +1,8 @@
 // Decides what a local monitor does about a server that runs but does not respond. Its memory may hold the only copy of
 // some writes, so it is left alone unless a successor takes over, and killed only if nothing else can stop it.
 
-import { hasNewLink, isHeardByOthers, isPresent, localMonitorOf, serversOf } from '../members/members.js';
+import { localMonitorOf, serversOf } from '../kernel/index.js';
+import { hasNewLink, isHeardByOthers, isPresent } from '../members/members.js';
 import type { LastResort } from '../model/action.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
@@ -23,13 +24,13 @@ export function isSpared(state: State, master: ServerId): boolean {
   const { process, evidence } = health;
   if (evidence !== 'silent' || groupState?.phase !== 'stable') return false;
   if (groupState.master !== master || groupState.restore !== undefined) return false;
-  if (process === null) return state.guard.state === 'unfenced' && awaitsInspection(state, health);
+  if (process === null) return state.fence.state === 'unfenced' && awaitsInspection(state, health);
   if (requestedSuccessor(state, master) !== null) return false;
   // Without a report, nothing says that the master is ahead. It is suspended, and keeps its data in case it is.
   const maySuspend = health.report === null && state.config.isKillForbidden !== true && !usesFiles(process.activity);
   // A fenced master has no clients to keep. One that was suspended needs a lease before it can respond at all.
-  if (state.guard.state === 'fenced' && state.guard.process !== 'suspended') return false;
-  if (state.guard.state === 'fenced' && !maySuspend) return true;
+  if (state.fence.state === 'fenced' && state.guard.process !== 'suspended') return false;
+  if (state.fence.state === 'fenced' && !maySuspend) return true;
   if (!state.isOdown || !isFailoverAllowed(state)) return true;
   if (hasUnseenSuccessor(state, master)) return false;
   return process.isBlockable || maySuspend ? undisputedSuccessors(state).length === 0 : !mayKill(state, master);

@@ -1,6 +1,6 @@
 // Delays an automatic failover: during a pause, for the confirmation delay, and after repeated failovers.
 
-import { isUnstoppable } from '../fencing/disarm.js';
+import { isUnstoppable } from '../lease/disarm.js';
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';

@@ -1,7 +1,8 @@
 // Chooses a server for a forced promotion, and builds the refusals that suggest one.
 
-import { isUnstoppable } from '../fencing/disarm.js';
-import { serversOf, canPromote } from '../members/members.js';
+import { serversOf } from '../kernel/index.js';
+import { isUnstoppable } from '../lease/disarm.js';
+import { canPromote } from '../members/members.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { MasterNotStopped, Outcome, Unfit } from '../model/outcome.js';

@@ -1,6 +1,6 @@
 // Keeps a replica that resynchronizes by itself from overwriting writes that only it has (ADR 0056).
 
-import { serversOf } from '../members/members.js';
+import { serversOf } from '../kernel/index.js';
 import type { FullSyncRule } from '../model/effect.js';
 import type { ServerId } from '../model/ids.js';
 import { forkOf } from '../model/position.js';

@@ -1,6 +1,6 @@
 // Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
 
-import { isEnough, localMonitorOf } from '../members/members.js';
+import { isEnough, localMonitorOf, kernel } from '../kernel/index.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasAncestor, hasDiverged, lagBehind, reachIn } from '../model/position.js';
@@ -8,7 +8,7 @@ import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
-import { emitEvent, save, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 import { isReplayed } from './activity.js';
 import {
   hasLostData,
@@ -32,7 +32,8 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
   const groupState = state.record.groupState;
   if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
   if (isDataReplaced(state)) return;
-  if (hasDroppedPartialRecord(state, { before, report })) save(state, { highWaterMark: report.position });
+  if (hasDroppedPartialRecord(state, { before, report }))
+    kernel.saveAnnotations(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
   health.isRestarted = false;
@@ -86,11 +87,11 @@ function remember(state: State, highWaterMark: Position): void {
   const isRecent = before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
   state.isHighWaterMarkUnsaved = isRecent || isIdleGrowth(state, highWaterMark);
   if (state.isHighWaterMarkUnsaved) {
-    state.record = { ...state.record, highWaterMark };
+    kernel.annotate(state, { highWaterMark });
     return;
   }
   state.highWaterMarkSavedAtMs = state.now;
-  save(state, { highWaterMark });
+  kernel.saveAnnotations(state, { highWaterMark });
 }
 
 /** Even without writes a master sends its replicas a few bytes now and then. */
@@ -118,7 +119,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
   if (isDataReplaced(state)) return;
   const missed = missedHighWaterMark(state, position);
-  if (missed !== null) return save(state, { highWaterMark: missed });
+  if (missed !== null) return kernel.saveAnnotations(state, { highWaterMark: missed });
   if (othersOf(state, health).some((other) => isExpected(state, other))) health.expectedAtMs = state.now;
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
@@ -129,7 +130,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
     isNoBetter(state, other, health) && other.report?.position?.lineage !== position.lineage;
   if (isKnownStale(state, health) || !othersOf(state, health).every(isRestartedToo))
     reportLoss(state, health.server, position);
-  save(state, { highWaterMark: position });
+  kernel.saveAnnotations(state, { highWaterMark: position });
 }
 
 /**

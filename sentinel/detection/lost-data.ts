@@ -1,6 +1,6 @@
 // Detects a master that restarted empty or with old data.
 
-import { serversOf, soleVoterOf } from '../members/members.js';
+import { serversOf, soleVoterOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { hasDiverged, reachIn, lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';

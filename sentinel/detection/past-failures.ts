@@ -1,6 +1,7 @@
 // Identifies servers that recently failed as master and are likely to fail again.
 
-import { isPresent, localMonitorOf } from '../members/members.js';
+import { localMonitorOf } from '../kernel/index.js';
+import { isPresent } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { localUnfenceFailure, recentLosses } from '../state/failures.js';

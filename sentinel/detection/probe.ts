@@ -1,5 +1,6 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
+import { isLocalServer, localMonitorOf, localMaster } from '../kernel/index.js';
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { maybeInspect, noteWork } from './activity.js';
 import { noteEnforcement } from './acknowledgements.js';
@@ -20,8 +21,8 @@ import {
 } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isHeardByOthers, isLocalServer, isPresent, localMonitorOf, missedAtMs } from '../members/members.js';
-import { holdsLease, localMaster } from '../lease/lease.js';
+import { isHeardByOthers, isPresent, missedAtMs } from '../members/members.js';
+import { holdsLease } from '../lease/lease.js';
 import {
   backPressureMs,
   firstLeaseMs,
@@ -89,7 +90,7 @@ function isCrash(state: State, { server, report }: ServerHealth, result: ProbeRe
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
   return (
-    state.guard.state === 'unfenced' && state.record.groupState?.phase === 'stable' && localMaster(state) === server
+    state.fence.state === 'unfenced' && state.record.groupState?.phase === 'stable' && localMaster(state) === server
   );
 }
 
@@ -257,14 +258,14 @@ function isAsInGroupState({ record: { groupState } }: State, { report, server }:
 export function isAtRest({
   corrections,
   leadership,
-  guard,
+  fence,
   isRecovering,
   record,
   requests,
   unreportedSwitch,
 }: State): boolean {
   const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
-  const isGuardIdle = guard.state !== 'fencing' && guard.state !== 'unfencing';
+  const isGuardIdle = fence.state !== 'fencing' && fence.state !== 'unfencing';
   const isQuiescent = unreportedSwitch === null && corrections.size === 0 && requests.size === 0;
   return isIdle && isGuardIdle && isQuiescent && !isRecovering && record.groupState?.phase === 'stable';
 }
@@ -406,7 +407,7 @@ function orphanedMs(state: State, localMonitor: MonitorId | null): number {
  * holds.
  */
 function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['lease'] {
-  const { given } = state.lease;
+  const { given } = state.promises;
   if (given === null || given.localMonitor !== localMonitor || state.now >= given.untilMs) return 'none';
   if (localMonitor === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
   return state.now - given.sinceMs <= state.config.downAfterMs ? 'fresh' : 'old';

@@ -1,9 +1,10 @@
 // Decides when to abandon a master that its local monitor may still be able to reach.
 
+import { localMonitorOf, serversOf } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isUnusable } from '../lease/lease.js';
-import { canLead, hasNewLink, localMonitorOf, needed, serversOf } from '../members/members.js';
+import { canLead, hasNewLink, needed } from '../members/members.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';

@@ -1,6 +1,6 @@
 // How restores affect the evaluation of servers: one that the monitors conduct, and one that an operator has made by hand.
 
-import { isLocalServer } from '../members/members.js';
+import { isLocalServer } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerHealth } from '../state/detector.js';

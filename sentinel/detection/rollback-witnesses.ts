@@ -1,7 +1,7 @@
 // Decides whether an unfinished failover of a synchronous group may return to the old master. A successor acknowledges
 // writes before the end of its failover is on disk, so witnesses must show that they have received none from it.
 
-import { serversOf } from '../members/members.js';
+import { serversOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';

@@ -1,22 +1,14 @@
 // Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
 
+import { isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ReplicaEligibility, Unfit } from '../model/outcome.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/group-state.js';
-import {
-  canActOn,
-  isAttended,
-  isHeardByOthers,
-  isEnough,
-  isPresent,
-  localMonitorOf,
-  livenessMs,
-  serversOf,
-  canPromote,
-} from '../members/members.js';
+import { canActOn, isAttended, isHeardByOthers, isPresent, livenessMs, canPromote } from '../members/members.js';
+import { isDisarmed } from '../lease/disarm.js';
 import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { backPressureMs, isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
@@ -282,10 +274,10 @@ export function isAnswering(state: State, server: ServerId): boolean {
   return state.now - sinceMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
 }
 
-/** Whether the server responds, and is a master or can be made one. */
+/** Whether the server responds, and its monitor can make it the master, or it is one that needs no monitor. */
 export function canServe(state: State, server: ServerId): boolean {
   if (!isReachable(state, server)) return false;
-  return isAttended(state, server) || healthOf(state, server).report?.role === 'master';
+  return isAttended(state, server) || (isDisarmed(state) && healthOf(state, server).report?.role === 'master');
 }
 
 /**

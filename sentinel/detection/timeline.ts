@@ -1,9 +1,10 @@
 // Tracks the group's highest timeline, so that a promotion never reuses a number.
 
+import { kernel } from '../kernel/index.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerId } from '../model/ids.js';
 import type { ServerReport } from '../model/report.js';
-import { save, type State } from '../state/state.js';
+import type { State } from '../state/state.js';
 
 /** Ignores servers whose data is unrelated to the group's. */
 export function noteTimeline(state: State, server: ServerId, { timeline, position }: ServerReport): void {
@@ -19,6 +20,6 @@ export function noteTimeline(state: State, server: ServerId, { timeline, positio
  */
 export function raiseTimeline(state: State, timeline: number): void {
   if (timeline <= (state.record.highestTimeline ?? 0)) return;
-  save(state, { highestTimeline: timeline });
+  kernel.saveAnnotations(state, { highestTimeline: timeline });
   state.isHeartbeatDue = true;
 }

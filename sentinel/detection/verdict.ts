@@ -1,15 +1,8 @@
 // Combines the monitors' views of a server into the quorum's verdict (odown).
 
+import { isEnough, localMonitorOf, votersOf, soleVoterOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import {
-  isEnough,
-  isLive,
-  isNewlyLinked,
-  localMonitorOf,
-  quorumOf,
-  votersOf,
-  soleVoterOf,
-} from '../members/members.js';
+import { isLive, isNewlyLinked, quorumOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';

@@ -1,8 +1,7 @@
 // Ensures that a failover under synchronous replication loses no acknowledged write. README.md has the proof.
 
-import { isLocalServer, serversOf } from '../members/members.js';
+import { isLocalServer, serversOf, masterFence } from '../kernel/index.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import type { Heartbeat } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -39,17 +38,6 @@ export function detachmentHere(state: State): Detachment | null {
 }
 
 /**
- * How this monitor knows that the outgoing master is fenced: first-hand, or from its local monitor under the same plan.
- * Null if it does not know.
- */
-export function masterFence(state: State): NonNullable<Heartbeat['masterFence']> | null {
-  const { groupState } = state.record;
-  if (groupState?.phase !== 'promoting') return null;
-  if (isLocalServer(state, groupState.master)) return state.guard.state === 'fenced' ? 'own' : null;
-  return isReportedByPeer(state, 'own', groupState.epoch) ? 'heard' : null;
-}
-
-/**
  * Whether the lost master's local monitor has confirmed its fence in this epoch, directly or through a third monitor.
  * No more writes can then be acknowledged, so witnesses count without being detached.
  */
@@ -59,15 +47,7 @@ export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
 
 /** Like `isFenceConfirmed`, but unaffected by rules that a simulation disables. */
 export function isFenceReported(state: State, epoch: Epoch): boolean {
-  return (
-    state.record.groupState?.epoch === epoch && (masterFence(state) !== null || isReportedByPeer(state, 'heard', epoch))
-  );
-}
-
-function isReportedByPeer({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch): boolean {
-  return [...peers.values()].some(
-    ({ heartbeat }) => heartbeat?.version?.epoch === epoch && heartbeat.masterFence === fence,
-  );
+  return state.record.groupState?.epoch === epoch && (masterFence(state) !== null || state.fenceWord?.epoch === epoch);
 }
 
 /**

@@ -1,11 +1,11 @@
 // Chooses a new leader's task: an unfinished change, a failover, or an operator's request.
 
+import { serversOf, currentVoters, isSameElectorate, kernel } from '../kernel/index.js';
 import { whyNoCheckpoint } from './checkpoint.js';
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import { serversOf, currentVoters } from '../members/members.js';
-import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
+import { afterChange, type MemberChange } from '../members/membership.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import { soleObserver } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
@@ -35,6 +35,7 @@ import { isRefusing } from '../detection/selection.js';
 
 /** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */
 export function onElected(state: State, leadership: Campaigning): Leadership {
+  kernel.takeOffice(state);
   emitEvent(state, { kind: 'leaderElected', epoch: leadership.epoch });
   adoptHighWaterMarks(state, leadership);
   const { groupState } = state.record;

@@ -1,6 +1,6 @@
 // The checkpoint: a short text in the group state that the master's program replaces by compare-and-set (ADR 0114).
 
-import { localMaster } from '../lease/lease.js';
+import { localMaster } from '../kernel/index.js';
 import { mutedReason } from '../members/members.js';
 import { isAtRest } from '../model/group-state.js';
 import type { Outcome } from '../model/outcome.js';

@@ -1,8 +1,8 @@
 // Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
 
+import { serversOf } from '../kernel/index.js';
 import { acknowledgementsOf } from '../detection/acknowledgements.js';
 import { isReachable } from '../detection/successor.js';
-import { serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';

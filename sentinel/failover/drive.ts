@@ -1,9 +1,10 @@
 // Drives the leadership state machine: derives events from the current state, timeouts and action results.
 
+import { haveVotersChanged, isMember, serversOf, isCommitted, whyMuted } from '../kernel/index.js';
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
 import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
-import { isWinning, haveVotersChanged, tally } from '../consensus/election.js';
+import { isWinning, tally } from '../consensus/election.js';
 import { REMOVAL_TIMEOUT_MS, maybeMarkRemoval, whyNotRemovable } from './data-quorum.js';
 import { confirmByMs, needsFenceProof } from './fence-proof.js';
 import { highestKnown } from '../consensus/epoch-check.js';
@@ -13,9 +14,9 @@ import { masterAfter, awaitedAction } from './underway.js';
 import { ANNOUNCE_TIMEOUT_MS, isLocalMonitorUnfencing, isMasterWritable } from '../fencing/master-writable.js';
 import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
 import { maxLengthMs } from '../lease/lease-length.js';
-import { canPromote, isMember, serversOf } from '../members/members.js';
+import { canPromote } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
-import { isBeingStored, isStoredByMajority } from '../consensus/group-state-write.js';
+import { isBeingStored } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
 import { hasLostWrites } from '../detection/successor.js';
@@ -61,7 +62,7 @@ function dueEvent(state: State): LeadershipEvent | null {
  */
 function isDeposed(state: State, { epoch, state: name }: Leadership & { readonly epoch: number }): boolean {
   const { promised, groupState } = state.record;
-  if (promised > epoch || state.muted !== null) return true;
+  if (promised > epoch || whyMuted(state) !== null) return true;
   return name === 'leading' && (!isMember(state, state.config.self) || (groupState?.next ?? null) !== null);
 }
 
@@ -73,7 +74,7 @@ function whileLooking(state: State, leadership: Looking): LeadershipEvent | null
 }
 
 function whileCampaigning(state: State, leadership: Campaigning): LeadershipEvent | null {
-  if (haveVotersChanged(state, leadership)) return { kind: 'deposed' };
+  if (haveVotersChanged(state)) return { kind: 'deposed' };
   const result = tally(state, leadership);
   if (result === 'won') return { kind: 'elected' };
   if (result === 'lost') return { kind: 'notElected', refusals: refusedVotes(leadership) };
@@ -142,7 +143,7 @@ function whileWriting(
   leadership: Underway,
   write: NonNullable<Underway['write']>,
 ): LeadershipEvent | null {
-  if (isStoredByMajority(state, write)) return whileRecorded(state, leadership);
+  if (isCommitted(state)) return whileRecorded(state, leadership);
   const isLate = state.now - leadership.sinceMs >= recordingMs(state, leadership) && !isBeingStored(state, write);
   if (leadership.state === 'recording' && isLate) return { kind: 'timeout' };
   return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'resendDue' } : null;
@@ -186,6 +187,7 @@ type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
 export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
   const awaited = awaitedAction(state);
   if (awaited?.action !== action || awaited.server !== server) return;
+  if ('epoch' in state.leadership && isDeposed(state, state.leadership)) return;
   if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
     fire(state, { kind: 'failed', abortCause: { kind: 'notPromoted', server } });
     return probeSoon(state, server);

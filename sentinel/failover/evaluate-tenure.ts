@@ -1,11 +1,12 @@
 // Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
 
+import { localMaster, serversOf } from '../kernel/index.js';
 import { successors } from '../detection/successor.js';
 import { localVerdict, pastFailureOf } from '../detection/past-failures.js';
 import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
-import { isUnusable, localMaster } from '../lease/lease.js';
-import { needed, serversOf } from '../members/members.js';
+import { isUnusable } from '../lease/lease.js';
+import { needed } from '../members/members.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';

@@ -2,10 +2,11 @@
 // its watchdog is disarmed, or the operator has set up power fencing, which also covers a suspended host. The proof is
 // the word of its local monitor, or a host that is powered off.
 
+import { localMonitorOf } from '../kernel/index.js';
 import { masterNotStopped } from '../detection/force.js';
-import { isDisarmed } from '../fencing/disarm.js';
+import { isDisarmed } from '../lease/disarm.js';
 import { isFenceReported } from '../detection/witnesses.js';
-import { isPresent, localMonitorOf } from '../members/members.js';
+import { isPresent } from '../members/members.js';
 import { leaderTimeoutMs, backOffAfterFailure } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
 import type { AbortCause } from '../model/outcome.js';

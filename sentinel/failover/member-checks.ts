@@ -1,8 +1,9 @@
 // Validates requests to add or remove members.
 
+import { neededOf, serversOf, currentVoters, localMonitorOf } from '../kernel/index.js';
 import { fewAcknowledgers } from './data-quorum.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
-import { isLive, neededOf, serversOf, currentVoters, usableVoters } from '../members/members.js';
+import { isLive, usableVoters } from '../members/members.js';
 import { afterChange, isAbout, isSameMembership, membershipOf, type MemberChange } from '../members/membership.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -118,12 +119,16 @@ function crowd(state: State, change: MemberChange): Outcome | null {
   return isTooLarge ? { kind: 'groupTooLarge', max: MAX_MEMBERS } : null;
 }
 
-/** If the engine can only be controlled locally, every server needs a local monitor. */
+/** The master needs a local monitor for its lease. If the engine can only be controlled locally, every server needs one. */
 function unkept(state: State, change: MemberChange): Outcome | null {
-  if (state.config.actsFrom !== 'own-host') return null;
   const { voters, order } = afterChange(state, change);
-  const server = order.find((each) => !voters.some((voter) => hostOf(voter) === hostOf(each)));
+  const kept = order.filter((each) => state.config.actsFrom === 'own-host' || isKeptMaster(state, each));
+  const server = kept.find((each) => !voters.some((voter) => hostOf(voter) === hostOf(each)));
   return server === undefined ? null : { kind: 'serverUnmonitored', server };
+}
+
+function isKeptMaster(state: State, server: ServerId): boolean {
+  return server === state.record.groupState?.master && localMonitorOf(state, server) !== null;
 }
 
 /**

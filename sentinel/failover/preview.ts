@@ -1,5 +1,6 @@
 // Dry runs: predicts the result of an operator's request with the rules that would execute it.
 
+import { serversOf } from '../kernel/index.js';
 import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
 import { knownLag } from '../detection/force.js';
@@ -7,7 +8,6 @@ import { canBeHeldBack, isAnswering } from '../detection/successor.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
 import { withholdsFullSyncs } from '../detection/full-sync.js';
-import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';

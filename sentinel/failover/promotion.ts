@@ -1,9 +1,9 @@
 // The steps from a recorded plan to a writable master: promote, retry, record the result and unfence.
 
+import { soleVoterOf, kernel } from '../kernel/index.js';
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
 import { approach, rollBack } from './switchover.js';
 import { needsFenceProof } from './fence-proof.js';
-import { noteRecorded } from '../fencing/disarm.js';
 import { begin } from './after-election.js';
 import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
@@ -22,7 +22,6 @@ import { probeNow, withKnownAncestors } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/event.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { wantedSoleVoter } from '../members/fixed-master.js';
-import { soleVoterOf } from '../members/members.js';
 
 /** Maximum promotion attempts per server, as long as it is not down. */
 const TRIES = 2;
@@ -30,7 +29,6 @@ const TRIES = 2;
 /** Executes the plan once a majority has it on disk. */
 export function afterRecording(state: State, leadership: Underway): Leadership {
   const { task } = leadership;
-  if (leadership.write !== null) noteRecorded(state, leadership.write.groupState);
   if (needsFenceProof(state, leadership)) return proceed(state, leadership, 'confirming');
   if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
   if (task.kind === 'switchover') return approach(state, leadership);
@@ -73,7 +71,7 @@ export function onPromoted(state: State, leadership: Underway, event: { position
     ...order,
   });
   const settling = proceedWriting(state, leadership, 'committing', groupState);
-  state.record = { ...state.record, highWaterMark: position };
+  kernel.annotate(state, { highWaterMark: position });
   state.votedHighWaterMark = null;
   return settling;
 }

@@ -1,10 +1,11 @@
 // Delegates a leader's actions to each server's local monitor: every promotion, and the other actions for engines that
 // can only be controlled locally.
 
+import { isLocalServer, localMonitorOf, send, kernel } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
-import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
+import { isPresent } from '../members/members.js';
 import { actionTimeoutMs, writeMs } from '../members/pace.js';
 import type { DelegatedAction } from '../model/action.js';
 import type { Effect } from '../model/effect.js';
@@ -18,7 +19,7 @@ import { linkTo } from '../state/liveness-state.js';
 import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
 import { awaitedAction } from './underway.js';
-import { emit, save, send, type State } from '../state/state.js';
+import { emit, type State } from '../state/state.js';
 
 type Performed = Extract<Input, { readonly kind: 'performed' }>;
 
@@ -151,8 +152,7 @@ export function onActionRequest(state: State, from: MonitorId, act: ActionReques
   const reply = refusal && ({ kind: 'actionRefused', epoch, seq, refusal } as const);
   state.asked.received.set(from, { epoch, seq, reply });
   if (reply !== null) return send(state, from, reply);
-  // A majority has voted for this leader, so all earlier epochs are over.
-  if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
+  kernel.noteLeader(state, epoch);
   emit(state, { kind: 'performFor', requester: { monitor: from, epoch, seq }, action });
 }
 

@@ -1,5 +1,6 @@
 // Validates operator requests, forwards them to the coordinator, and starts or expires them.
 
+import { leaseForbids, isMember, localMonitorOf, serversOf, votersOf, isEnough, send } from '../kernel/index.js';
 import { admit } from '../members/connections.js';
 import { isDataReplaced } from '../state/restore.js';
 import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
@@ -8,23 +9,11 @@ import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
 import { isSavingCheckpoint, whyNoCheckpoint } from './checkpoint.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
-import { isUnstoppable } from '../fencing/disarm.js';
+import { isUnstoppable } from '../lease/disarm.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isUnusable, leaseForbids, abstainsMsOf } from '../lease/lease.js';
-import {
-  canLead,
-  hasQuorum,
-  isMember,
-  isPresent,
-  localMonitorOf,
-  mutedReason,
-  serversOf,
-  usableVoters,
-  votersOf,
-  isEnough,
-  voterCounts,
-} from '../members/members.js';
+import { isUnusable, abstainsMsOf } from '../lease/lease.js';
+import { canLead, hasQuorum, isPresent, mutedReason, usableVoters, voterCounts } from '../members/members.js';
 import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -32,7 +21,7 @@ import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-repl
 import { unfinishedConflict } from './unfinished-conflict.js';
 import { isSpared } from '../detection/busy-master.js';
 import { isRefusing } from '../detection/selection.js';
-import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
+import { sendAll, type PendingRequest, type State } from '../state/state.js';
 import {
   hasFreshReport,
   isReachable,

@@ -1,5 +1,6 @@
 // Replies to operator requests, directly or through the monitor that forwarded them.
 
+import { send } from '../kernel/index.js';
 import type { Task } from '../state/leadership.js';
 import type { Configuration } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
@@ -9,7 +10,7 @@ import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
-import { emit, send, type PendingRequest, type State } from '../state/state.js';
+import { emit, type PendingRequest, type State } from '../state/state.js';
 import { masterAfter } from './underway.js';
 
 /** Allows a switchover several consensus rounds and time to catch up. */

@@ -1,6 +1,7 @@
 // Recovery from the permanent loss of a majority: the survivors write a group state without the lost voters. Its safety
 // rests on the operator's confirmation instead of a vote. README.md explains which guarantees remain.
 
+import { serversOf, currentVoters, isSameElectorate } from '../kernel/index.js';
 import { highestKnown } from '../consensus/epoch-check.js';
 import { impose, nextGroupState } from '../consensus/group-state-write.js';
 import { bestForcible } from '../detection/force.js';
@@ -12,11 +13,9 @@ import {
   isPresent,
   liveVoters,
   whyCannotPromise,
-  serversOf,
-  currentVoters,
   voterCounts,
 } from '../members/members.js';
-import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
+import { afterLoss, membershipOf } from '../members/membership.js';
 import { promiseMs } from '../model/config.js';
 import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';

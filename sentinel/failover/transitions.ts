@@ -1,7 +1,7 @@
 // The transition table of the leadership state machine. docs/internals/failover.md is generated from it.
 
+import { isCommitted, isLocalServer } from '../kernel/index.js';
 import { highestKnown } from '../consensus/epoch-check.js';
-import { movesRemoteVirtualAddress } from '../fencing/virtual-address.js';
 import type {
   Campaigning,
   Cause,
@@ -25,14 +25,14 @@ import {
   onRollbackFailed,
 } from './switchover.js';
 import { membershipOf } from '../members/membership.js';
-import { begin, beginAmendment, beginRequested, onElected } from './after-election.js';
+import { begin, beginAmendment, beginRequested, onElected, taskFor } from './after-election.js';
 import { afterRecording, awaitActivation, finish, onPromoted, onPromotionFailed } from './promotion.js';
 import { onFenceUnconfirmed, onPoweredOff, onPowerFenceFailed } from './fence-proof.js';
 import { masterAfter, proceedPromoting } from './underway.js';
 import { backOffAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotRemovable } from './data-quorum.js';
-import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.js';
+import { resendWrite } from '../consensus/group-state-write.js';
 import type { RefusedVote, AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-replies.js';
@@ -246,15 +246,21 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'re
 }
 
 /**
- * Some requests need a new election even under the current leader. A lost master may still hold a lease, and a remote
- * master its virtual addresses; only an election proves that these have expired. Also, a monitor that has promised a
+ * Some requests need a new election even under the current leader. A master on another host may still have a lease, and
+ * only an election proves that it has expired. Also, a monitor that has promised a
  * later epoch rejects writes in this one. In the cluster, the election proves that a majority is there before a
  * proposal is written that a later leader would complete.
  */
 function serveRequest(state: State, leadership: Leading, event: On<'requested'>): Leadership {
   const isOver = state.isOdown || highestKnown(state) > leadership.epoch || state.config.isCluster === true;
-  if (isOver || movesRemoteVirtualAddress(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
+  if (isOver || replacesRemoteMaster(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
   return beginRequested(state, leadership.epoch, event.id);
+}
+
+function replacesRemoteMaster(state: State, id: string): boolean {
+  const change = state.requests.get(id)?.change;
+  const task = change === undefined ? null : taskFor(state, change, id);
+  return task?.kind === 'switchover' && !isLocalServer(state, task.former);
 }
 
 function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
@@ -280,7 +286,7 @@ function writeAgain(state: State, leadership: Underway): Underway {
 function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.groupState ?? { next: null };
   if (leadership.task.kind !== 'members' || next === null) return abandonTask(state, leadership);
-  const isAgreed = leadership.write !== null && isStoredByMajority(state, leadership.write);
+  const isAgreed = isCommitted(state);
   endRequests(state, (isAgreed ? whyNotRemovable(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
   const { master } = leadership.task;
   const task = { kind: 'members', master, next: membershipOf(state), request: null } as const;

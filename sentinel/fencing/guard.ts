@@ -1,16 +1,25 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
+import {
+  localMaster,
+  serversOf,
+  guardedServer,
+  watchdogCommandOf,
+  mayUnfence,
+  kernel,
+  type WatchdogCommand,
+} from '../kernel/index.js';
 import { isDataReplaced } from '../state/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
-import { awaitsDisarm, isWatchdogWaived, mayDisarm } from './disarm.js';
-import { holdsLease, isUnusable, isAcquiringLease, localMaster, releaseLease } from '../lease/lease.js';
+import { awaitsDisarm, isDisarmed, wantsDisarm } from '../lease/disarm.js';
+import { holdsLease, isUnusable, isAcquiringLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
-import type { ActionResult, ServerAction } from '../model/action.js';
+import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, withLastResort, type Guard, type Obstacle } from '../state/guard-state.js';
-import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
+import { isAwaitingVoters } from '../members/members.js';
 import { noteResyncs, waivedReplicas } from './waived-replicas.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { maxLateMs } from '../members/pace.js';
@@ -34,12 +43,6 @@ const FORBIDDEN_MS = 2000;
 /** Minimum interval between changes to an unfenced server's required replica count, even after a failed one. */
 const ADJUST_MS = 1000;
 
-/** The local server, even after this host's removal; null if there is none. */
-function guardedServer(state: State): ServerId | null {
-  const removal = ownRemoval(state);
-  return removal === null ? localServer(state) : removal.server;
-}
-
 /**
  * A local monitor may replace its own master despite its promise, but must first fence it and release its addresses.
  */
@@ -57,26 +60,26 @@ export function isOutOfLease(state: State, master: ServerId): boolean {
 }
 
 function isOutOfServiceHere(state: State): boolean {
-  return state.guard.state === 'fenced' && isVirtualAddressFree(state);
+  return state.fence.state === 'fenced' && isVirtualAddressFree(state);
 }
 
 /** Fences or unfences the local server, and releases the lease once the server is gone. */
 export function reconcileGuard(state: State): void {
   const server = guardedServer(state);
   // While a removed host is being re-added, its server has no local monitor, so the result of a fence would be missed.
-  if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
+  if (server === null && state.fence.state !== 'unknown') kernel.distrustFence(state, 'unknown', state.now);
   if (server === null) return;
   noteProcess(state, server);
-  if (isWatchdogWaived(state)) state.disarm.isArmed = false;
-  // A pending unfence may still reach the server's next process, so hold the lease until it completes.
-  if (isGone(state, server) && !['fenced', 'unfencing'].includes(state.guard.state)) become(state, 'fenced');
-  if (state.guard.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
+  kernel.wantDisarmed(state, wantsDisarm(state));
+  if (isGone(state, server)) kernel.onExited(state);
+  if (state.fence.state === 'fenced' && isRelinquished(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
   if (shouldWake(state, server)) return maybeWake(state, server);
   if (holdsLease(state) && isSpared(state, server)) return;
   if (!shouldUnfence(state, server) || lacksToken(state, server)) maybeFence(state, server);
-  else if (!awaitsDisarm(state, server)) maybeUnfence(state, server);
+  else if (awaitsDisarm(state)) maybeKeepOpen(state, server);
+  else if (mayUnfence(state)) maybeUnfence(state, server);
 }
 
 /** Whether the local server would be unfenced if the group state had a fencing token for it. */
@@ -85,23 +88,9 @@ export function awaitsToken(state: State): boolean {
   return server !== null && lacksToken(state, server) && !isGone(state, server) && shouldUnfence(state, server);
 }
 
-/** A command for the watchdog, which blocks the local server's traffic even if this monitor is dead. */
-export type WatchdogCommand =
-  /** Allow traffic until `untilMs` on the monotonic clock, then block it. */
-  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
-  /**
-   * `expire`: the server may accept writes and has no lease, so an armed watchdog stays armed. `disarm`: the server
-   * accepts no writes, or may do so without a watchdog.
-   */
-  | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
-
 /** Null if this host has no server. The traffic stops before the promises of the voters end. */
 export function watchdogCommand(state: State): WatchdogCommand | null {
-  const server = guardedServer(state);
-  if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
-  if (state.guard.state === 'fenced' || mayDisarm(state)) return { kind: 'disarm', server };
-  if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
-  return { kind: healthOf(state, server).report?.role === 'replica' ? 'disarm' : 'expire', server };
+  return watchdogCommandOf(state, holdsLease(state));
 }
 
 /**
@@ -123,24 +112,25 @@ interface Guarded {
 
 /** Handles the result of a fence, an unfence or a wake. */
 export function onGuarded(state: State, { action, server, result }: Guarded): void {
-  if (server !== guardedServer(state)) return;
+  const [{ state: before }, isOwn] = [state.fence, server === guardedServer(state)];
+  if (action === 'fence') kernel.onFenceResult(state, result.isDone && isOwn);
+  if (action === 'unfence') kernel.onUnfenceResult(state, result.isDone && isOwn);
+  if (!isOwn) return;
   const { isDone } = result;
+  const hasEnded = state.fence.state !== before;
   if (action === 'fence' && result.isDone) noteLastResort(state, server, result.process ?? null);
-  if (action === 'unfence' && isDone) state.disarm.isArmed = !isWatchdogWaived(state);
   if (action === 'wake' && !isDone) state.guard = withLastResort(state.guard, 'suspended');
-  if (action === 'fence' && state.guard.state === 'fencing') {
+  if (action === 'fence' && hasEnded) {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
-    become(state, isDone ? 'fenced' : 'unknown');
-    if (isDone) reportGuard(state, 'serverFenced');
+    if (isDone) emitEvent(state, { kind: 'serverFenced', server });
   }
-  if (action === 'unfence' && state.guard.state === 'unfencing') {
+  if (action === 'unfence' && hasEnded) {
     state.guard = { ...state.guard, obstacle: unfenceErrorIn(result) };
     noteUnfenceResult(state, server, result);
-    become(state, isDone ? 'unfenced' : 'unknown');
     // A successful unfence proves that the server has restarted since it refused connections.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
-    if (isDone) reportGuard(state, 'serverUnfenced');
+    if (isDone) emitEvent(state, { kind: 'serverUnfenced', server });
   } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, minReplicas: null };
 }
 
@@ -153,17 +143,17 @@ function noteLastResort(state: State, server: ServerId, process: Guard['process'
 
 /** A suspended server may run again under a lease, or to finish its shutdown. */
 function shouldWake(state: State, server: ServerId): boolean {
-  if (state.guard.process !== 'suspended' || state.guard.state === 'fencing') return false;
+  if (state.guard.process !== 'suspended' || state.fence.state === 'fencing') return false;
   if (healthOf(state, server).process?.activity === 'shutting-down') return true;
   return holdsLease(state) && (isSpared(state, server) || shouldUnfence(state, server));
 }
 
 /** The silence of a suspended server says nothing about it. */
 function maybeWake(state: State, server: ServerId): void {
-  const { guard } = state;
-  if (state.now - guard.sinceMs < GUARD_RETRY_MS) return;
+  const { guard, fence } = state;
+  if (state.now - fence.sinceMs < GUARD_RETRY_MS) return;
   state.guard = withLastResort(guard, null);
-  become(state, 'unknown');
+  kernel.distrustFence(state, 'unknown', state.now);
   forgetSilence(healthOf(state, server), state.now);
   emit(state, { kind: 'wake', server });
 }
@@ -191,18 +181,7 @@ function unfenceErrorIn(result: ActionResult): Obstacle | null {
 function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   const isMine = localMaster(state) === server && holdsLease(state) && !isDataReplaced(state);
-  return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSuperseded(state, server);
-}
-
-/**
- * Whether a switchover's successor has already accepted writes. Every monitor may have lost the group state that
- * recorded this.
- */
-function isSuperseded(state: State, server: ServerId): boolean {
-  const target = state.record.groupState?.target ?? null;
-  const next = target === null ? null : healthOf(state, target).report;
-  const ownOffset = healthOf(state, server).report?.position?.offset ?? 0;
-  return next?.role === 'master' && (next.position?.offset ?? 0) > ownOffset;
+  return isMine && health.report?.role === 'master' && !shouldAbandon(state, server);
 }
 
 function isRelinquished(state: State, server: ServerId): boolean {
@@ -210,20 +189,20 @@ function isRelinquished(state: State, server: ServerId): boolean {
 }
 
 function maybeUnfence(state: State, server: ServerId): void {
-  if (state.guard.state === 'unfenced') return maybeAdjust(state, server);
-  if (state.guard.state === 'unfencing' || state.guard.state === 'fencing') return;
-  if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
+  if (state.fence.state === 'unfenced') return maybeAdjust(state, server);
+  if (state.fence.state === 'unfencing') return;
+  if (state.guard.obstacle?.isForbidden === true && state.now - state.fence.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
-  if (isRepeated(state.tenure.unfenceFailures) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
+  if (isRepeated(state.tenure.unfenceFailures) && state.now - state.fence.sinceMs < GUARD_RETRY_MS) return;
   if (isDataInDoubt(state, server)) return;
-  become(state, 'unfencing');
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
-  emit(state, { ...unfenceOf(state, server), ...takeToken(state) });
+  kernel.unfence(state, takeToken(state));
 }
 
-function unfenceOf(state: State, server: ServerId): Extract<ServerAction, { kind: 'unfence' }> {
-  const isDisarmed = isWatchdogWaived(state);
-  return { kind: 'unfence', server, ...(isDisarmed && { isDisarmed }) };
+/** A master that an earlier run has left without a watchdog goes on, while this run records that again. */
+function maybeKeepOpen(state: State, server: ServerId): void {
+  const isOpen = state.fence.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
+  if (isOpen && isDisarmed(state)) kernel.distrustFence(state, 'unfenced', state.now);
 }
 
 /**
@@ -231,9 +210,9 @@ function unfenceOf(state: State, server: ServerId): Extract<ServerAction, { kind
  * which would overwrite newer data. After a suspension of this monitor, the last report may be that of a former process.
  */
 function isDataInDoubt(state: State, server: ServerId): boolean {
-  const [{ guard }, health] = [state, healthOf(state, server)];
+  const [{ fence }, health] = [state, healthOf(state, server)];
   if (health.isForgotten) return true;
-  return (guard.state === 'fenced' && health.loadingSinceMs !== null) || isComparisonDue(state, health, guard.sinceMs);
+  return (fence.state === 'fenced' && health.loadingSinceMs !== null) || isComparisonDue(state, health, fence.sinceMs);
 }
 
 /**
@@ -241,15 +220,15 @@ function isDataInDoubt(state: State, server: ServerId): boolean {
  * initial sync would block all writes. An unmanaged replica always raises it.
  */
 function maybeAdjust(state: State, server: ServerId): void {
-  const { guard, now, record } = state;
+  const { guard, fence, now } = state;
   noteResyncs(state, server);
-  if (isAdjusted(state) || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
+  if (isAdjusted(state) || now - Math.max(fence.sinceMs, guard.adjustedAtMs) < ADJUST_MS) return;
   const min = requiredReplicas(state);
   const isMore = guard.minReplicas !== null && min > guard.minReplicas && guard.waivedReplicas === 0;
   if (isMore && unmanagedReplicasOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < min)
     return;
-  state.guard = { ...guard, minReplicas: min, waivedReplicas: waivedReplicas(state), sinceMs: now };
-  emit(state, unfenceOf(state, server));
+  state.guard = { ...guard, minReplicas: min, waivedReplicas: waivedReplicas(state), adjustedAtMs: now };
+  kernel.unfence(state, {});
 }
 
 /** Whether the local master was told the replica count that it should require now. */
@@ -258,31 +237,30 @@ export function isAdjusted(state: State): boolean {
 }
 
 function maybeFence(state: State, server: ServerId): void {
-  const { guard } = state;
-  if (guard.state === 'fencing' || (guard.state === 'fenced' && !isKillDue(state, server))) return;
-  if (guard.state === 'unknown' && isLeftAlone(state, server)) return;
-  if (guard.state === 'unfenced' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
-  become(state, 'fencing');
+  const { guard, fence } = state;
+  if (fence.state === 'fencing' || (fence.state === 'fenced' && !isKillDue(state, server))) return;
+  if (fence.state === 'unknown' && isLeftAlone(state, server)) return;
+  if (fence.state === 'unfenced' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
-  const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
+  const isHarmless = report?.isFenced === true && fence.state === 'unknown' && guard.minReplicas === null;
   // The first group state may arrive before this run's first fence. If it names another master, this server had no lease.
   const { groupState } = state.record;
-  const isFirstFence = guard.state === 'unknown' && guard.sinceMs <= state.startedAtMs;
+  const isFirstFence = fence.state === 'unknown' && fence.sinceMs <= state.startedAtMs;
   const lostFounding = isFirstFence && groupState?.version === 1 && groupState.master !== server;
   // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
     isDown && unansweredSinceMs !== null ? hungFenceTimeouts(state) : fenceTimeouts(state, isHarmless || lostFounding);
   // A server that has not responded yet may just be busy, so its clients stay connected until it is down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
-  emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients, lastResort: lastResortFor(state, server) });
+  kernel.fence(state, { askMs, timeoutMs, keepsClients, lastResort: lastResortFor(state, server) });
 }
 
 const KILL_RETRY_MS = 1000;
 
 /** A suspended server that has been replaced can never run again: it would acknowledge the writes in its queue. */
 function isKillDue(state: State, server: ServerId): boolean {
-  const { guard, record, now } = state;
-  if (guard.process !== 'suspended' || now - guard.sinceMs < KILL_RETRY_MS) return false;
+  const { guard, fence, record, now } = state;
+  if (guard.process !== 'suspended' || now - fence.sinceMs < KILL_RETRY_MS) return false;
   const isReplaced = record.groupState?.phase === 'stable' && record.groupState.master !== server;
   return isReplaced && lastResortFor(state, server) === 'kill';
 }
@@ -323,7 +301,7 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
  * recent.
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
-  if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
+  if (state.now - state.fence.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   if (state.record.groupState === null) return isAcquiringLease(state) || isLeftAsFound(state, server);
   const health = healthOf(state, server);
   // A server that has been hung since this monitor started may wake up as an unfenced master, even after being
@@ -355,40 +333,34 @@ function isGone(state: State, server: ServerId): boolean {
 /** Releases the lease early. The server accepts no writes, so the voters need not wait. */
 function maybeRelease(state: State): void {
   if (!isVirtualAddressFree(state)) return;
-  if (state.lease.heldUntilMs > Number.NEGATIVE_INFINITY || state.lease.given?.localMonitor === state.config.self) {
-    releaseLease(state);
-  }
+  const linked = [...state.peers].flatMap(([monitor, { isLinked }]) => (isLinked ? monitor : []));
+  const isHeld = state.lease.heldUntilMs > Number.NEGATIVE_INFINITY;
+  if (!isHeld && state.promises.given?.localMonitor !== state.config.self) return;
+  if (kernel.releaseLease(state, linked)) emitEvent(state, { kind: 'leaseReleased' });
 }
 
 /** Detects that another program has fenced or unfenced the master. */
 function noteTampering(state: State, server: ServerId): void {
   const { report, reportedAtMs } = healthOf(state, server);
-  const isSince = reportedAtMs !== null && reportedAtMs > state.guard.sinceMs + state.periods.fenceLeadMs;
+  const isSince =
+    reportedAtMs !== null &&
+    reportedAtMs > Math.max(state.fence.sinceMs, state.guard.adjustedAtMs) + state.periods.fenceLeadMs;
   if (!isSince || report?.role !== 'master') return;
   const contrary = report.isFenced === true ? 'unfenced' : 'fenced';
-  if (report.isFenced !== null && state.guard.state === contrary) become(state, 'unknown');
+  if (report.isFenced !== null && state.fence.state === contrary) kernel.distrustFence(state, 'unknown', state.now);
 }
 
 /** Detects a restart of the server: whether the new process is fenced is not known yet. */
 function noteProcess(state: State, server: ServerId): void {
   const { answeredAtMs } = healthOf(state, server);
-  const isOver = isGone(state, server) || (answeredAtMs ?? 0) > state.guard.sinceMs + GUARD_RETRY_MS;
+  const isOver = isGone(state, server) || (answeredAtMs ?? 0) > state.fence.sinceMs + GUARD_RETRY_MS;
   // Another program has continued or ended the process.
-  if (state.guard.process === 'suspended' && state.guard.state === 'fenced' && isOver) {
+  if (state.guard.process === 'suspended' && state.fence.state === 'fenced' && isOver) {
     state.guard = withLastResort(state.guard, null);
-    become(state, 'unknown');
+    kernel.distrustFence(state, 'unknown', state.now);
   }
   const instance = healthOf(state, server).report?.instance ?? null;
   if (instance === null || instance === state.guard.instance || healthOf(state, server).refusals > 0) return;
-  state.guard = { ...newGuard(state.guard.instance === null ? state.guard.sinceMs : state.now), instance };
-}
-
-function reportGuard(state: State, kind: 'serverFenced' | 'serverUnfenced'): void {
-  const server = guardedServer(state);
-  if (server !== null) emitEvent(state, { kind, server });
-}
-
-function become(state: State, next: Guard['state']): void {
-  if (next === 'unfenced' || state.guard.state === 'unfenced') state.isHeartbeatDue = true;
-  state.guard = { ...state.guard, state: next, sinceMs: state.now };
+  kernel.distrustFence(state, 'unknown', state.guard.instance === null ? state.fence.sinceMs : state.now);
+  state.guard = { ...newGuard(), instance };
 }

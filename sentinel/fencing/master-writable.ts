@@ -1,6 +1,7 @@
 // Determines whether the master accepts writes.
 
-import { isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
+import { localMonitorOf, serversOf } from '../kernel/index.js';
+import { isPresent, minReplicas } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
@@ -35,7 +36,7 @@ export function isLocalMonitorUnfencing(state: State): boolean {
 export const ANNOUNCE_TIMEOUT_MS = 1000;
 
 function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
-  if (localMonitor === state.config.self) return state.guard.state === 'unfenced';
+  if (localMonitor === state.config.self) return state.fence.state === 'unfenced';
   const beat = state.peers.get(localMonitor)?.heartbeat;
   return (
     beat !== undefined && beat !== null && beat.heldMs !== null && compareGroupStates(beat.version, groupState) === 0

@@ -1,12 +1,12 @@
 // Keeps the virtual addresses on the writable master's host, and on no other.
 
-import { isLocalServer, localServer } from '../members/members.js';
+import { isLocalServer, localServer, localMaster } from '../kernel/index.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
-import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse, localMaster } from '../lease/lease.js';
+import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
 import type { Position } from '../model/report.js';
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
@@ -44,7 +44,7 @@ export function isVirtualAddressSettled({ config, virtualAddress }: State): bool
 function noteExpected(state: State): void {
   const { groupState } = state.record;
   const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
-  const isExpected = isTarget || state.guard.state === 'unfencing';
+  const isExpected = isTarget || state.fence.state === 'unfencing';
   if (isExpected === state.virtualAddress.isExpected) return;
   state.virtualAddress = { ...state.virtualAddress, isExpected };
   if (isExpected) emit(state, { kind: 'prepareVirtualAddress' });
@@ -88,7 +88,7 @@ export function awaitVirtualAddress(state: State, position: Position | null): vo
  */
 function mayHold(state: State): boolean {
   const { leadership, record } = state;
-  if (state.guard.state !== 'unfenced' || !holdsLease(state)) return false;
+  if (state.fence.state !== 'unfenced' || !holdsLease(state)) return false;
   return record.groupState?.phase !== 'switchover' || BEFORE_PROMOTION.has(leadership.state);
 }
 
@@ -130,10 +130,10 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
 
 /** Whether to leave the addresses in place while a restarted local monitor reacquires its lease, and unfences. */
 function isLeftAlone(state: State): boolean {
-  const { virtualAddress, guard } = state;
-  if (virtualAddress.untilMs !== Number.NEGATIVE_INFINITY || guard.state === 'fenced') return false;
+  const { virtualAddress, fence } = state;
+  if (virtualAddress.untilMs !== Number.NEGATIVE_INFINITY || fence.state === 'fenced') return false;
   const mayBeMaster = state.record.groupState === null || localMaster(state) !== null;
-  return (isAcquiringLease(state) && mayBeMaster) || (guard.state === 'unfencing' && holdsLease(state));
+  return (isAcquiringLease(state) && mayBeMaster) || (fence.state === 'unfencing' && holdsLease(state));
 }
 
 function noteProblem(state: State, reason: string): void {
@@ -192,16 +192,4 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
 /** Whether this host has released all virtual addresses, so that another may claim them. */
 export function isVirtualAddressFree(state: State): boolean {
   return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
-}
-
-/**
- * Whether a request moves the virtual addresses off another host. Its monitor may not learn of the switchover, and
- * holds them until its lease expires. The switchover therefore needs the votes of a majority whose promises to that
- * monitor have expired.
- */
-export function movesRemoteVirtualAddress(state: State, request: string): boolean {
-  const master = state.record.groupState?.master;
-  const change = state.requests.get(request)?.change;
-  if (!state.config.hasVirtualAddress || master === undefined || isLocalServer(state, master)) return false;
-  return change?.kind === 'failover' || (change?.kind === 'order' && change.order[0] !== master);
 }

@@ -1,8 +1,9 @@
 // Keeps a master writable while its replicas resynchronize, which takes minutes with large data. Redis does not count
 // them in the meantime. The replica minimum exists to stop a master whose monitor has died, and so does the watchdog.
 
+import { isLocalServer, serversOf } from '../kernel/index.js';
 import { viewsOf } from '../detection/verdict.js';
-import { isLocalServer, minReplicas, serversOf } from '../members/members.js';
+import { minReplicas } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';

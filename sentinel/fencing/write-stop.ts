@@ -1,8 +1,9 @@
 // Diagnoses why clients cannot write to a responsive master.
 
+import { localMonitorOf, serversOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { heldMs, holdsLease, localMaster } from '../lease/lease.js';
-import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
+import { heldMs, holdsLease } from '../lease/lease.js';
+import { hasQuorum, isPresent, minReplicas } from '../members/members.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
@@ -11,7 +12,7 @@ import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
 import { unfenceFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
-import { awaitsDisarm } from './disarm.js';
+import { awaitsDisarm } from '../lease/disarm.js';
 import { awaitsToken } from './guard.js';
 
 export type WriteStop =
@@ -67,9 +68,10 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
 
 /** Whether the local master has its lease, and waits only for a new group state or for the engine's unfence. */
 export function isUnfencing(state: State): boolean {
-  const master = localMaster(state);
-  if (master === null || !holdsLease(state)) return false;
-  return state.guard.state === 'unfencing' || awaitsToken(state) || awaitsDisarm(state, master);
+  if (!holdsLease(state)) return false;
+  return (
+    state.fence.state === 'unfencing' || awaitsToken(state) || (state.fence.state !== 'unfenced' && awaitsDisarm(state))
+  );
 }
 
 /** The permission error that prevents unfencing the local server, or null. */

@@ -1,9 +1,9 @@
-// Adapts the lease length to current latency, and persists the longest length that may still bind a voter.
+// Adapts the lease length to current latency.
 
 import { promiseMs, type CoreConfig, type LeaseLength } from '../model/config.js';
 import { majorityTripMs, maxLateMs } from '../members/pace.js';
 import { hasManyGroups } from '../state/liveness-state.js';
-import { save, type State } from '../state/state.js';
+import type { State } from '../state/state.js';
 
 /** The factor by which a lease grows. It grows in steps because voters must persist each new length. */
 const STEP = 1.25;
@@ -32,7 +32,7 @@ const STALL_MS_PER_GROUP = 5;
 function stallMs(state: State, lengthMs: number): number {
   const hasMany = hasManyGroups(state.liveness);
   const lateMs = hasMany ? state.liveness.peak.ms : maxLateMs(state);
-  const isStarved = hasMany && lateMs >= STARVED * lengthMs && state.guard.state === 'unfenced';
+  const isStarved = hasMany && lateMs >= STARVED * lengthMs && state.fence.state === 'unfenced';
   if (!isStarved) return Math.min(lengthMs, 4 * lateMs);
   return Math.max(lengthMs, STALL_MS_PER_GROUP * state.liveness.groups.size);
 }
@@ -41,31 +41,31 @@ function stallMs(state: State, lengthMs: number): number {
 const CALM_MS = { first: 20_000, perGroup: 20 };
 
 /** Many groups keep a longer lease while the monitors are busy, because each change would add to the delays. */
-function keptLengthMs({ liveness, lease, sleep, now }: State): number {
-  if (!hasManyGroups(liveness) || lease.shorter !== null) return 0;
+function keptLengthMs({ liveness, lease, leaseLength, sleep, now }: State): number {
+  if (!hasManyGroups(liveness) || leaseLength.shorter !== null) return 0;
   const isCalm = now - liveness.busyAtMs > CALM_MS.first + CALM_MS.perGroup * sleep.slot;
   return isCalm ? 0 : (lease.request?.lengthMs ?? 0);
 }
 
 /** Asks for a lease that outlasts the start of all groups. A voter grants it on a later request, once it is on disk. */
 export function onRestarting(state: State): void {
-  state.lease.isRestarting = true;
+  state.leaseLength.isRestarting = true;
   state.isHeartbeatDue = true;
 }
 
 /** Whether this monitor has no lease to lose by a restart, or one that is long enough. */
 export function isReadyForRestart(state: State): boolean {
-  const { lease, liveness, guard } = state;
-  if (guard.state !== 'unfenced' || !hasManyGroups(liveness)) return true;
+  const { lease, leaseLength, liveness, fence } = state;
+  if (fence.state !== 'unfenced' || !hasManyGroups(liveness)) return true;
   const neededMs = Math.min(RESTART_MS_PER_GROUP * liveness.groups.size, 0.75 * maxLengthMs(state.config));
-  return lease.isRestarting && lease.heldUntilMs - state.now >= neededMs;
+  return leaseLength.isRestarting && lease.heldUntilMs - state.now >= neededMs;
 }
 
 /** Twice what a slow host needs to start a group and to get its lease. */
 const RESTART_MS_PER_GROUP = 100;
 
-function restartMs({ lease, liveness }: State): number {
-  return lease.isRestarting && hasManyGroups(liveness) ? 1.25 * RESTART_MS_PER_GROUP * liveness.groups.size : 0;
+function restartMs({ leaseLength, liveness }: State): number {
+  return leaseLength.isRestarting && hasManyGroups(liveness) ? 1.25 * RESTART_MS_PER_GROUP * liveness.groups.size : 0;
 }
 
 /**
@@ -74,26 +74,4 @@ function restartMs({ lease, liveness }: State): number {
  */
 export function maxLengthMs(config: Pick<CoreConfig, 'lease'>): number {
   return Math.max(MAX_TIMES * promiseMs(config), ALWAYS_MS);
-}
-
-/**
- * Persists how long a promise may bind this voter after a restart. The value shrinks once half of it has sufficed for
- * its whole duration, by which time every longer promise has expired. A smaller reduction is not worthwhile, because
- * the next longer request would have to wait for the disk.
- */
-export function noteLength(state: State, lengthMs: number): void {
-  if (lengthMs > state.record.longestLeaseMs) save(state, { longestLeaseMs: lengthMs });
-  const { lease, now, config } = state;
-  const { longestLeaseMs } = state.record;
-  const maxMs = Math.max(lease.recent.maxMs, lengthMs);
-  lease.recent = { ...lease.recent, maxMs };
-  const isBusy = state.muted !== null || state.pace.writing !== null;
-  if (isBusy || now - lease.recent.sinceMs <= longestLeaseMs) return;
-  lease.recent = { sinceMs: now, maxMs: lengthMs };
-  const neededMs = Math.max(maxMs, promiseMs(config));
-  if (2 * neededMs > longestLeaseMs) return;
-  save(state, { longestLeaseMs: neededMs });
-  // The shorter length may reach the disk at any time now, so a longer lease must wait until its length is persisted
-  // again.
-  state.durable = { ...state.durable, longestLeaseMs: neededMs };
 }

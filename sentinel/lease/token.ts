@@ -3,7 +3,8 @@
 // Tokens are derived from the group state, so they need no storage. A monitor cannot know which tokens its earlier runs
 // issued, so it issues them only under a group state written after it started (ADR 0058).
 
-import { isEnough, isPresent, mutedReason } from '../members/members.js';
+import { isEnough } from '../kernel/index.js';
+import { isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { compareGroupStates, type Version } from '../model/group-state.js';
@@ -46,9 +47,9 @@ export function takeToken(state: State): { readonly token?: number } {
  * token.
  */
 export function lacksToken(state: State, server: ServerId): boolean {
-  const { config, guard } = state;
-  if (config.hasTokens !== true || guard.state === 'unfenced' || guard.state === 'unfencing') return false;
-  const isWorking = guard.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
+  const { config, fence } = state;
+  if (config.hasTokens !== true || fence.state === 'unfenced' || fence.state === 'unfencing') return false;
+  const isWorking = fence.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
   return !isWorking && nextToken(state) === null;
 }
 

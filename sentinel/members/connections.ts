@@ -1,7 +1,7 @@
 // Decides which monitors to stay connected to and which servers to probe.
 
+import { isMember, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isMember, ownRemoval, serversOf, votersOf } from './members.js';
 import { emit, type Peer, type State } from '../state/state.js';
 
 /** How long to stay connected to a joining member. Longer than the request may take. */

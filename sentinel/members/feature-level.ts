@@ -1,12 +1,13 @@
 // Decides at which feature level the hosts of the cluster may work. README.md has the safety argument.
 
+import { votersOf } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import { levelsIn, supportsLevel, type Levels } from '../model/levels.js';
 import type { Message } from '../model/message.js';
 import type { Outcome } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { State } from '../state/state.js';
-import { usableVoters, votersOf } from './members.js';
+import { usableVoters } from './members.js';
 
 /** Whether the message carries a level that this build does not support. It is then treated as lost. */
 export function isUnsupported({ config }: State, message: Message): boolean {

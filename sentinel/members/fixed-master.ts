@@ -1,11 +1,12 @@
 // A fixed master for a group with two voters. Its local monitor is the sole voter, so it needs nothing from the other
 // host. README.md has the safety argument.
 
+import { currentVoters, localMonitorOf, soleVoterOf } from '../kernel/index.js';
 import { isAtRest } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Amendments } from '../state/leadership.js';
 import type { State } from '../state/state.js';
-import { currentVoters, localMonitorOf, soleVoterOf, usableVoters } from './members.js';
+import { usableVoters } from './members.js';
 
 /** By the group state or by the settings, which differ for a moment after either has changed. */
 export function isMasterFixed(state: State): boolean {

@@ -1,23 +1,15 @@
-// One heartbeat per link, whatever the number of groups. It repeats what each group last said to that peer, and so
-// renews all leases, until a group withdraws. README.md has the safety argument.
+// Schedules the heartbeats of the links (kernel/links.ts), and measures round trips and scheduling delay by them.
 
+import { kernel } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { LinkMessage, Load } from '../model/message.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import {
-  linkTo,
-  type Cadence,
-  type Link,
-  type Liveness,
-  type LivenessEffect,
-  type Standing,
-} from '../state/liveness-state.js';
+import { linkTo, type Cadence, type Link, type Liveness, type LivenessEffect } from '../state/liveness-state.js';
 import { measured, medianOf } from '../state/recent.js';
 import { healthOf } from '../state/server-health.js';
 import { canLead } from './members.js';
 import { isOverloaded } from './pace.js';
-import { send, type State } from '../state/state.js';
+import type { State } from '../state/state.js';
 
 export type LivenessInput =
   | Extract<Input, { readonly kind: 'linked' | 'unlinked' }>
@@ -30,7 +22,7 @@ export type LivenessInput =
 export function stepLiveness(liveness: Liveness, input: LivenessInput | null, now: number): readonly LivenessEffect[] {
   passTime(liveness, now);
   if (input?.kind === 'received') onMessage(liveness, input.from, input.message);
-  else if (input !== null) onLinkChanged(liveness, linkTo(liveness, input.peer), input.kind === 'linked');
+  else if (input !== null) onLinkChanged(liveness, input.peer, input.kind === 'linked');
   const isDue = liveness.now >= liveness.sentAtMs + heartbeatMsOf(liveness) - SLACK_MS;
   if (isDue || (input === null ? liveness.isHurried : input.kind === 'linked')) sendHeartbeat(liveness);
   const { effects } = liveness;
@@ -71,36 +63,11 @@ export function maybeHurry(state: State): void {
 /** Ends a group on a monitor that keeps running. Its peers would otherwise take it for asleep. */
 export function leave(state: State): void {
   const { liveness, config } = state;
-  for (const peer of liveness.links.keys()) withdraw(state, peer);
-  for (const { standings } of liveness.links.values()) standings.delete(config.group);
+  kernel.leaveLinks(state);
   liveness.groups.delete(config.group);
   liveness.changes.delete(config.group);
   liveness.waiting.delete(config.group);
   liveness.cadence = null;
-}
-
-/**
- * From now on the link repeats nothing that this group has said to the peer. Every later acknowledgement carries the
- * higher count, so the peer notices even if this message is lost.
- */
-export function withdraw(state: State, peer: MonitorId): void {
-  const link = linkTo(state.liveness, peer);
-  if (isRuleOn(state.config, 'counted-withdrawals')) link.withdrawals += 1;
-  send(state, peer, { kind: 'withdrawal', group: state.config.group, withdrawals: link.withdrawals });
-  state.isHeartbeatDue = true;
-}
-
-/**
- * The standing of a message that the peer sent after this many withdrawals. Null if it may have withdrawn since: a
- * message can wait for its group's turn while later ones are processed.
- */
-export function standingOf({ liveness, config: { group } }: State, peer: MonitorId, count: number): Standing | null {
-  const { received, standings } = linkTo(liveness, peer);
-  if (received === null || count < (received.byGroup.get(group) ?? received.first) || count > received.last)
-    return null;
-  const standing = standings.get(group) ?? { end: null };
-  standings.set(group, standing);
-  return standing;
 }
 
 function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): void {
@@ -111,39 +78,14 @@ function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): v
     if (liveness.waiting.size > 0) liveness.effects.push({ kind: 'interrupted' });
   }
   link.activeAtMs = now;
-  checkCount(liveness, link, message);
-  if (message.kind === 'linkAck') return onAck(liveness, link, message.seq);
-  if (message.kind === 'withdrawal') return endStanding(link, message.group);
-  Object.assign(link, { heardSeq: message.seq, heardAtMs: now, load: message.load });
-  noteLoad(liveness, message.load);
-  const ack = { kind: 'linkAck', seq: message.seq, withdrawals: link.withdrawals } as const;
+  const { ack, isInterrupted, ackedAtMs } = kernel.onLinkMessage(liveness, from, message, now);
+  if (isInterrupted) liveness.effects.push({ kind: 'interrupted' });
+  if (ackedAtMs !== null) onAck(liveness, link, ackedAtMs);
   // An interrupted group may withdraw, and the peer must not see the count fall.
-  liveness.effects.unshift({ kind: 'send', to: from, message: ack });
-}
-
-/** After a gap in the peer's withdrawals, any group may have been among them. */
-function checkCount(liveness: Liveness, link: Link, message: LinkMessage): void {
-  const { received } = link;
-  const count = message.withdrawals;
-  if (message.kind === 'withdrawal' && received !== null && count === received.last + 1) received.last = count;
-  if (received?.last !== count) {
-    if (link.standings.size > 0) liveness.effects.push({ kind: 'interrupted' });
-    endStandings(link);
-    // The count may even have fallen, if a replaced connection still delivers messages.
-    link.ackedAtMs = Number.NEGATIVE_INFINITY;
-    link.received = { first: count, last: count, byGroup: new Map() };
-  }
-  if (message.kind === 'withdrawal') link.received?.byGroup.set(message.group, count);
-}
-
-function endStandings(link: Link): void {
-  for (const group of link.standings.keys()) endStanding(link, group);
-}
-
-function endStanding({ standings, heardAtMs, ackedAtMs }: Link, group: string): void {
-  const standing = standings.get(group);
-  if (standing !== undefined) standing.end = { heardAtMs, ackedAtMs };
-  standings.delete(group);
+  if (ack !== null) liveness.effects.unshift({ kind: 'send', to: from, message: ack });
+  if (message.kind !== 'linkHeartbeat') return;
+  Object.assign(link, { heardSeq: message.seq, load: message.load });
+  noteLoad(liveness, message.load);
 }
 
 /** Longer than any heartbeat interval. */
@@ -151,10 +93,7 @@ const LONG_SILENCE_MS = 2500;
 /** If the network merely slows down, the silence is half the round trip. */
 const QUEUED_FRACTION = 0.75;
 
-function onAck(liveness: Liveness, link: Link, seq: number): void {
-  const sentAtMs = liveness.sent.get(seq);
-  if (sentAtMs === undefined || sentAtMs <= link.ackedAtMs) return;
-  link.ackedAtMs = sentAtMs;
+function onAck(liveness: Liveness, link: Link, sentAtMs: number): void {
   noteRenewal(liveness, 'acknowledgement');
   const ms = liveness.now - sentAtMs;
   // A suspended or partitioned peer acknowledges queued heartbeats, which says nothing about network latency.
@@ -164,34 +103,24 @@ function onAck(liveness: Liveness, link: Link, seq: number): void {
   if (isCurrent && !hasWaited) link.trips = measured(link.trips, ms);
 }
 
-function onLinkChanged({ now }: Liveness, link: Link, isUp: boolean): void {
-  endStandings(link);
-  Object.assign(link, { isUp, received: null, changedAtMs: now, activeAtMs: now, silence: null });
+function onLinkChanged(liveness: Liveness, peer: MonitorId, isUp: boolean): void {
+  const { now } = liveness;
+  Object.assign(linkTo(liveness, peer), { isUp, changedAtMs: now, activeAtMs: now, silence: null });
+  kernel.resetLink(liveness, peer);
 }
 
-/** How long the send time of a heartbeat is retained, awaiting its acknowledgement. */
-const ACK_TIMEOUT_MS = 20_000;
-
 function sendHeartbeat(liveness: Liveness): void {
-  const { sent, now, load } = liveness;
-  const seq = (liveness.seq += 1);
-  liveness.sentAtMs = now;
+  const { now, load } = liveness;
+  const seq = kernel.beginLinkHeartbeat(liveness, now);
   liveness.isHurried = false;
-  sent.set(seq, now);
-  for (const [older, atMs] of sent) {
-    if (now - atMs <= ACK_TIMEOUT_MS) break;
-    sent.delete(older);
-  }
   for (const [to, { isUp, withdrawals }] of liveness.links) {
     if (isUp) liveness.effects.push({ kind: 'send', to, message: { kind: 'linkHeartbeat', seq, withdrawals, load } });
   }
-  // A sole voter needs no acknowledgement.
   noteRenewal(liveness, 'heartbeat');
 }
 
 function noteRenewal(liveness: Liveness, cause: Liveness['latest']): void {
   liveness.latest = cause;
-  liveness.renewals += 1;
   liveness.effects.push({ kind: 'renewed' });
 }
 

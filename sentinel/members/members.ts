@@ -1,54 +1,23 @@
-// Queries about a group's members: who votes, who is present, what makes a majority, and which monitor is local.
+// Queries about a group's members: who is present, and who is able to vote or to act on a server.
 
-import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
+import {
+  soleVoterOf,
+  configuredQuorum,
+  neededOf,
+  whyMuted,
+  electorates,
+  serversOf,
+  decidingVoters,
+  isEnough,
+  votersOf,
+  isMember,
+  localMonitorOf,
+} from '../kernel/index.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
-import { majorityOf, votesNeeded, type VoterCount } from '../model/quorum.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import type { LocalMonitorCache, Peer, State } from '../state/state.js';
-import { compareGroupStates, type Former } from '../model/group-state.js';
-
-/** Every server of the group, in the order of the group state. */
-export function serversOf({ config, record: { groupState } }: State): readonly ServerId[] {
-  return groupState?.order ?? config.servers;
-}
-
-/** Every monitor whose vote counts. While the voters change, these are the old and the new ones. */
-export function votersOf(state: State): readonly MonitorId[] {
-  return union(currentVoters(state), state.record.groupState?.next?.voters ?? []);
-}
-
-/** The current voters by the group state. */
-export function currentVoters({ config, record: { groupState } }: State): readonly MonitorId[] {
-  return groupState?.voters ?? config.voters;
-}
-
-/** The monitor that decides alone, if the master is fixed. */
-export function soleVoterOf({ record }: State): MonitorId | undefined {
-  return record.groupState?.soleVoter;
-}
-
-/** The current voters whose majority decides. */
-export function decidingVoters(state: State): readonly MonitorId[] {
-  const soleVoter = soleVoterOf(state);
-  return soleVoter === undefined ? currentVoters(state) : [soleVoter];
-}
-
-/** The sets of voters whose majorities are required: two during joint consensus. */
-export function electorates(state: State): readonly (readonly MonitorId[])[] {
-  const next = state.record.groupState?.next ?? null;
-  if (next === null) return [decidingVoters(state)];
-  return isRuleOn(state.config, 'both-majorities') ? [decidingVoters(state), next.voters] : [next.voters];
-}
-
-/** Whether the voters for which `holds` is true are enough to decide. */
-export function isEnough(state: State, holds: (voter: MonitorId) => boolean): boolean {
-  return electorates(state).every((voters) => voters.filter(holds).length >= neededOf(state, voters));
-}
-
-/** How many of these voters are needed for a decision. */
-export function neededOf(state: State, voters: readonly MonitorId[]): number {
-  return votesNeeded(voters.length, configuredQuorum(state) ?? 0);
-}
+import { majorityOf, type VoterCount } from '../model/quorum.js';
+import type { Peer, State } from '../state/state.js';
+import { compareGroupStates } from '../model/group-state.js';
 
 /** How many votes a leader needs. While the voters change, the set that needs more votes counts. */
 export function needed(state: State): number {
@@ -60,10 +29,6 @@ export function quorumOf(state: State): number {
   return configuredQuorum(state) ?? majorityOf(decidingVoters(state).length);
 }
 
-function configuredQuorum(state: State): number | null {
-  return soleVoterOf(state) === undefined ? state.config.quorum : null;
-}
-
 /**
  * How many healthy replicas the master requires. With the default, it accepts writes only while most servers have
  * them or are about to. A two-server group requires none, or it could not survive a failure.
@@ -71,53 +36,6 @@ function configuredQuorum(state: State): number | null {
 export function minReplicas(state: State): number {
   const servers = serversOf(state).length;
   return state.config.minHealthyReplicas ?? (servers > 2 ? Math.floor(servers / 2) : 0);
-}
-
-/** Whether the monitor's votes, epochs and views count. */
-export function isMember(state: State, monitor: MonitorId): boolean {
-  return votersOf(state).includes(monitor);
-}
-
-/** The record of this monitor's removal; null if it is a member or never was. */
-export function ownRemoval(state: State): Former | null {
-  const { self } = state.config;
-  if (isMember(state, self)) return null;
-  return state.record.groupState?.former.findLast(({ monitor }) => monitor === self) ?? null;
-}
-
-/** The voter that shares its host with the server; null if the host has several voters or several servers. */
-export function localMonitorOf(state: State, server: ServerId): MonitorId | null {
-  const localMonitors = localMonitorCache(state);
-  const known = localMonitors.byServer.get(server);
-  if (known !== undefined) return known;
-  const localMonitor = findLocalMonitor(state, server);
-  localMonitors.byServer.set(server, localMonitor);
-  return localMonitor;
-}
-
-export function localServer(state: State): ServerId | null {
-  const localMonitors = localMonitorCache(state);
-  localMonitors.own ??= { server: serversOf(state).find((server) => isLocalServer(state, server)) ?? null };
-  return localMonitors.own.server;
-}
-
-/** Invalidated whenever the group state changes. */
-function localMonitorCache({ localMonitors, record }: State): LocalMonitorCache {
-  if (localMonitors.groupState === record.groupState) return localMonitors;
-  Object.assign(localMonitors, { groupState: record.groupState, own: null });
-  localMonitors.byServer.clear();
-  return localMonitors;
-}
-
-function findLocalMonitor(state: State, server: ServerId): MonitorId | null {
-  const host = hostOf(server);
-  const here = votersOf(state).filter((voter) => hostOf(voter) === host);
-  const beside = serversOf(state).filter((other) => hostOf(other) === host);
-  return here.length === 1 && beside.length === 1 ? (here[0] ?? null) : null;
-}
-
-export function isLocalServer(state: State, server: ServerId): boolean {
-  return localMonitorOf(state, server) === state.config.self;
 }
 
 /** Whether a monitor can hold the writes of the server now, or make it follow another. */
@@ -199,11 +117,9 @@ export function mutedReason(state: State, monitor: MonitorId): MuteCause | null 
 }
 
 /** Why this monitor could not keep a promise, or null. Also applies to a monitor that is joining. */
-export function whyCannotPromise({ muted, isRecovering, pace, now }: State): MuteCause | null {
-  if (muted !== null) return muted;
-  if (isRecovering) return { kind: 'noState' };
-  const isStuck = pace.writing !== null && now - pace.writing.sinceMs >= STUCK_MS;
-  return isStuck ? { kind: 'diskStuck' } : null;
+export function whyCannotPromise(state: State): MuteCause | null {
+  const isStuck = state.writing !== null && state.now - state.pace.writingSinceMs >= STUCK_MS;
+  return whyMuted(state) ?? (isStuck ? { kind: 'diskStuck' } : null);
 }
 
 /** A disk write counts as stuck after this long. */
@@ -236,10 +152,6 @@ export function hasQuorum(state: State): boolean {
 /** Whether this monitor may lead: it can vote, and so can enough others. */
 export function canLead(state: State): boolean {
   return mutedReason(state, state.config.self) === null && hasQuorum(state);
-}
-
-function union<T>(first: readonly T[], second: readonly T[]): readonly T[] {
-  return second.length === 0 ? first : [...new Set([...first, ...second])];
 }
 
 /** One count per electorate: two during joint consensus. */

@@ -1,7 +1,7 @@
 // Computes and reports membership changes.
 
-import type { MonitorId, ServerId } from '../model/ids.js';
-import { ownRemoval, serversOf, currentVoters } from './members.js';
+import { ownRemoval, serversOf, currentVoters, isSameElectorate } from '../kernel/index.js';
+import type { ServerId } from '../model/ids.js';
 import type { Removal } from '../model/event.js';
 import type { Change } from '../model/request.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -18,29 +18,6 @@ export function membershipOf(state: State): Membership {
 export function afterChange(state: State, change: MemberChange): Membership {
   const now = membershipOf(state);
   return change.kind === 'add' ? added(now, change) : removed(now, change, state.now + state.unixOffsetMs);
-}
-
-/** Whether both have the same voters, in any order. */
-export function isSameElectorate(a: readonly MonitorId[], b: readonly MonitorId[]): boolean {
-  return a.length === b.length && a.every((voter) => b.includes(voter));
-}
-
-/**
- * Whether this voter is still bound by a promise made under an older set of voters than the one that `groupState`
- * replaces. It must reject a further change until that promise expires (see README.md).
- */
-export function isBoundByFormerVoters(state: State, groupState: GroupState): boolean {
-  if (groupState.next === null) return false;
-  const { given, earlier, owedUntilMs } = state.lease;
-  if (state.now < owedUntilMs) return true;
-  const isSame = (others: readonly MonitorId[]): boolean => isSameElectorate(others, groupState.voters);
-  const isFormer = ({ voters, next, soleVoter }: GroupState): boolean =>
-    soleVoter === undefined
-      ? !isSame(voters) && (next === null || !isSame(next.voters))
-      : !isSame([soleVoter]) && !isSameElectorate(groupState.next?.voters ?? [], [soleVoter]);
-  return [...earlier, ...(given === null ? [] : [given])].some(
-    (promise) => state.now < promise.untilMs && isFormer(promise.groupState),
-  );
 }
 
 export function reportMemberChanges(state: State, before: GroupState | null, after: GroupState): void {

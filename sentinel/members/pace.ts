@@ -1,11 +1,11 @@
 // Measures disk, network and scheduling latency, and derives timeouts and backoffs from it.
 
+import { electorates, isLocalServer, localMonitorOf, neededOf, localServer } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
+import { liveVoters } from './members.js';
 import type { Heartbeat, Load } from '../model/message.js';
 import { hasManyGroups, linkTo, longestBacklogMs, spacingMs } from '../state/liveness-state.js';
 import { secondLongestOf, usualOf } from '../state/recent.js';
-import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -59,23 +59,19 @@ export function isTooLate({ periods }: State, ms: number): boolean {
   return ms >= periods.fenceLeadMs / 4;
 }
 
-/** Records that the disk has stored a record; null if the write failed. */
-export function noteWritten({ pace, now }: State, record: DurableRecord | null): void {
-  const { writing } = pace;
-  if (writing === null) return;
-  pace.diskMs = now - writing.sinceMs;
-  pace.writtenAtMs = now;
-  pace.writing = record === null || record === writing.record ? null : { ...writing, sinceMs: now };
+/** Records that a write has ended. */
+export function noteWritten({ pace, now, writing }: State): void {
+  if (writing !== null)
+    Object.assign(pace, { diskMs: now - pace.writingSinceMs, writtenAtMs: now, writingSinceMs: now });
 }
 
 /** The half-life of a disk latency sample. */
 const HALF_LIFE_MS = 1000;
 
 /** This monitor's disk latency, from the last write and the one in progress. It does not fall during a write. */
-export function diskMs({ pace, now }: State): number {
-  const unusedMs = (pace.writing?.sinceMs ?? now) - pace.writtenAtMs;
-  const latelyMs = pace.diskMs * 0.5 ** (unusedMs / HALF_LIFE_MS);
-  return Math.round(pace.writing === null ? latelyMs : Math.max(latelyMs, now - pace.writing.sinceMs));
+export function diskMs({ pace, now, writing }: State): number {
+  const sinceMs = writing === null ? now : pace.writingSinceMs;
+  return Math.round(Math.max(pace.diskMs * 0.5 ** ((sinceMs - pace.writtenAtMs) / HALF_LIFE_MS), now - sinceMs));
 }
 
 /** Interval between writes of the high-water mark, long enough that a promise rarely waits for the disk. */

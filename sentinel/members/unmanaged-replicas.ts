@@ -1,10 +1,11 @@
 // Accounts for replicas that follow the master but are not members, so that they cannot satisfy its replica minimum.
 
+import { ownRemoval, serversOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { minReplicas, ownRemoval, serversOf } from './members.js';
+import { minReplicas } from './members.js';
 
 /**
  * Non-members that the master counts as healthy replicas. A member that announces a different address looks the same,

@@ -33,7 +33,7 @@ export interface CoreConfig {
    */
   readonly actsFrom?: 'anywhere' | 'own-host';
   readonly lease: LeaseLength;
-  /** The operator lets the master accept writes without a watchdog (`fencing/disarm.ts`). */
+  /** The operator lets the master accept writes without a watchdog (`lease/disarm.ts`). */
   readonly isWatchdogOff?: boolean;
   /** Before a failover promotes, the lost master's local monitor confirms its fence, or its host is powered off. */
   readonly hasPowerFence?: boolean;

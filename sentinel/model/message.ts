@@ -19,8 +19,8 @@ export type Message =
    * `withdrawals`, the sender's count so far, each `linkAck` renews the grant.
    */
   | { readonly kind: 'leased'; readonly seq: number; readonly withdrawals?: number | undefined }
-  /** The sender's server accepts no more writes, which frees the receiver from its promise. */
-  | { readonly kind: 'release' }
+  /** The sender's server accepts no more writes. That frees the receiver from the requests up to heartbeat `seq`. */
+  | { readonly kind: 'release'; readonly seq: number }
   /** The monitor is being added. The receiver should connect to it, so that it can catch up. */
   | { readonly kind: 'invite'; readonly monitor: MonitorId }
   | VoteRequest

@@ -1,11 +1,11 @@
 // Saves a server's diverged writes before it is made to follow the master. That requires a local monitor.
 
+import { isLocalServer } from '../kernel/index.js';
 import { forkOf } from '../model/position.js';
 import { hasOwnWrites, withholdsFullSyncs } from '../detection/full-sync.js';
 import { canBeHeldBack, hasFreshReport } from '../detection/successor.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
-import { isLocalServer } from '../members/members.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
 import { healthOf, isDiscardable } from '../state/server-health.js';
@@ -111,7 +111,7 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
   const { report, reportedAtMs } = healthOf(state, server);
   if (healthOf(state, master).report?.role !== 'master') return false;
   if (report?.role !== 'master' || !isLocalServer(state, server)) return true;
-  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && hasFreshReport(state, master);
+  return state.fence.state === 'fenced' && (reportedAtMs ?? 0) > state.fence.sinceMs && hasFreshReport(state, master);
 }
 
 /**

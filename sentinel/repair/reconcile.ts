@@ -1,20 +1,10 @@
 // Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
 
+import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import {
-  canActOn,
-  isAwaitingVoters,
-  isPresent,
-  localMonitorOf,
-  liveVoters,
-  mutedReason,
-  neededOf,
-  serversOf,
-  usableVoters,
-  decidingVoters,
-} from '../members/members.js';
+import { canActOn, isAwaitingVoters, isPresent, liveVoters, mutedReason, usableVoters } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentRestore } from '../state/restore.js';

@@ -1,25 +1,16 @@
 // Predicts who would be promoted, what losing each host would do, and how long a failover could take.
 
+import { isMember, serversOf, votersOf, localMonitorOf, freeAtMs } from '../kernel/index.js';
 import { successors, whyExcluded, isReachable } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
 import { pastFailureOf, type PastFailure } from '../detection/past-failures.js';
-import {
-  isMember,
-  serversOf,
-  votersOf,
-  hasQuorum,
-  localMonitorOf,
-  minReplicas,
-  voterCounts,
-  usableVoters,
-} from '../members/members.js';
+import { hasQuorum, minReplicas, voterCounts, usableVoters } from '../members/members.js';
 import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
-import { isDisarmed, isUnstoppable } from '../fencing/disarm.js';
+import { isDisarmed, isUnstoppable } from '../lease/disarm.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
 import { requestedLengthMs } from '../lease/lease-length.js';
-import { freeAtMs } from '../lease/lease.js';
 import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
 import { currentBackoff, type Backoff } from '../detection/confirmation.js';
 import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
@@ -181,8 +172,7 @@ function withoutHost(state: State, host: string): State | null {
   const isLost = (id: MonitorId | ServerId): boolean => hostOf(id) === host;
   const self = isLost(config.self) ? usableVoters(state).find((voter) => !isLost(voter)) : config.self;
   if (self === undefined) return null;
-  const ability =
-    self === config.self ? {} : { muted: null, isRecovering: false, pace: { ...state.pace, writing: null } };
+  const ability = self === config.self ? {} : { muted: null, isRecovering: false, writing: null };
   return {
     ...state,
     ...ability,
@@ -196,7 +186,7 @@ function withoutHost(state: State, host: string): State | null {
         isLost(server) ? silenced(health, now) : asSeenBy(state, health, self),
       ]),
     ),
-    localMonitors: { groupState: null, byServer: new Map(), own: null },
+    localMonitors: { source: null, byServer: new Map(), own: null },
     effects: [],
   };
 }

@@ -1,9 +1,10 @@
 // Derives the notes below the table from the current state, as data. src/texts/ renders them.
 
+import { isMember, localMonitorOf, ownRemoval, serversOf, votersOf, masterFence } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
-import { isUnstoppable } from '../fencing/disarm.js';
+import { isUnstoppable } from '../lease/disarm.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { activityOf, isAtWork } from '../detection/activity.js';
 import {
@@ -12,29 +13,18 @@ import {
   isBusyAgain,
   isFailoverAllowed,
   isLossUnconfirmed,
-  type Backoff,
   awaitsOperator,
+  type Backoff,
 } from '../detection/confirmation.js';
 import { currentFailure, currentPause, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
-import {
-  hasQuorum,
-  isMember,
-  liveVoters,
-  localMonitorOf,
-  mutedReason,
-  ownRemoval,
-  serversOf,
-  votersOf,
-  voterCounts,
-} from '../members/members.js';
+import { hasQuorum, liveVoters, mutedReason, voterCounts } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { isOverloaded, isTooLate, loadOf } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
-import { masterFence } from '../detection/witnesses.js';
 import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
 import { currentRestore } from '../state/restore.js';
 import type { State } from '../state/state.js';
@@ -360,7 +350,7 @@ function busyNotes(state: State): readonly Note[] | null {
   if (successors(state).length === 0 || awaitsSoleCopy(state))
     return isAtWork(activity) ? [{ ...note, why: 'no-successor' }] : null;
   if (isBusyAgain(state)) return [{ ...note, why: 'busy-again' }];
-  const isLeased = state.lease.given?.isRenewed === true;
+  const isLeased = state.promises.given?.isRenewed === true;
   return isLeased && isFailoverAllowed(state) ? [{ ...note, why: 'needs-kill' }] : null;
 }
 

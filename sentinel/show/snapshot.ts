@@ -1,5 +1,6 @@
 // The snapshot: one monitor's view of a group at one moment, as read-only plain data.
 
+import { localMonitorOf, serversOf, votersOf, abstainsUntilMs } from '../kernel/index.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
@@ -9,20 +10,11 @@ import { writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
 import { isNeverPromoted } from '../model/config.js';
-import {
-  hasQuorum,
-  isLive,
-  isPresent,
-  localMonitorOf,
-  needed,
-  quorumOf,
-  serversOf,
-  votersOf,
-} from '../members/members.js';
+import { hasQuorum, isLive, isPresent, needed, quorumOf } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { soleMaster } from '../detection/successor.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
-import { abstainsUntilMs, heldMs, promiseLeft } from '../lease/lease.js';
+import { heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
 import { healthOf, viewOf } from '../state/server-health.js';

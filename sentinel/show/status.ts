@@ -1,15 +1,8 @@
 // Derives each server's status from all monitors' views.
 
+import { localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
 import { isRestoredByHand } from '../detection/restored.js';
-import {
-  hasQuorum,
-  isAttended,
-  localMonitorOf,
-  needed,
-  serversOf,
-  usableVoters,
-  votersOf,
-} from '../members/members.js';
+import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
@@ -19,7 +12,7 @@ import { hasLostData } from '../detection/lost-data.js';
 import { isAnswering } from '../detection/successor.js';
 import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
-import { isDisarmed } from '../fencing/disarm.js';
+import { isDisarmed } from '../lease/disarm.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';

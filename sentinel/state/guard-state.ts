@@ -1,17 +1,14 @@
-// The state of the local server's fence. The rules are in fencing/guard.ts and fencing/disarm.ts.
+// What the policy knows about the local server's fence, besides the kernel's `Fence`. The rules are in fencing/guard.ts.
 
-import type { Epoch } from '../model/ids.js';
-
-/** `unknown` until the server's current process has been fenced or unfenced; `unfenced` only under a lease. */
 export interface Guard {
-  readonly state: 'unknown' | 'fencing' | 'fenced' | 'unfencing' | 'unfenced';
-  readonly sinceMs: number;
   /** The process of the server that this state belongs to. A new process must be fenced or unfenced again. */
   readonly instance: string | null;
   /** The number of healthy replicas that the server was last told to require for writes; null if that is unknown. */
   readonly minReplicas: number | null;
   /** How many of those were in a full sync then, and may not be required at present. */
   readonly waivedReplicas: number;
+  /** When the unfenced server was last told another number. */
+  readonly adjustedAtMs: number;
   /** How many fences of this process have failed in a row. */
   readonly failures: number;
   /** Why the server could not be unfenced when that was last tried; null if it could. */
@@ -22,29 +19,18 @@ export interface Guard {
   readonly hasFailoverFailed: boolean;
 }
 
-/** Whether the local master may do without its watchdog. */
-export interface Disarm {
-  /** Whether an unfence has proven that the watchdog is armed, since this run last let the master do without it. */
-  isArmed: boolean;
-  /** This monitor is about to stop. */
-  isStopping: boolean;
-  /** The epoch in which this run has stored `isDisarmed` on a majority; null if it has not, or that has ended. */
-  recordedInEpoch: Epoch | null;
-}
-
 /** `isForbidden`: permission was denied, so a retry will fail too. */
 export interface Obstacle {
   readonly reason: string;
   readonly isForbidden: boolean;
 }
 
-export function newGuard(now: number): Guard {
+export function newGuard(): Guard {
   return {
-    state: 'unknown',
-    sinceMs: now,
     instance: null,
     minReplicas: null,
     waivedReplicas: 0,
+    adjustedAtMs: Number.NEGATIVE_INFINITY,
     failures: 0,
     obstacle: null,
     process: null,

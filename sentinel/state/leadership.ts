@@ -31,8 +31,6 @@ export interface Campaigning {
   readonly state: 'campaigning';
   readonly epoch: Epoch;
   readonly intent: Intent;
-  /** The sets of voters that it asked. Each of them decides by a majority of its own. */
-  readonly electorates: readonly (readonly MonitorId[])[];
   readonly votes: Map<MonitorId, Vote>;
   readonly sinceMs: number;
   /** When the others were last asked. */
@@ -156,8 +154,6 @@ export interface Amendments {
 /** A version of the group state that is being replicated. */
 export interface Write {
   readonly groupState: GroupState;
-  /** The other voters that have it on disk. */
-  readonly stored: Set<MonitorId>;
   /** The voters that rejected it because an old promise still binds them. */
   readonly refused: Set<MonitorId>;
   sentAtMs: number;

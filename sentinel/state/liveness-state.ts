@@ -1,12 +1,13 @@
 // What all groups of one monitor share: the heartbeats on its links, and its own scheduling delay. The rules are in
 // members/liveness.ts.
 
+import { createLink, createLinks, type LinksView, type LinkView } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage, Load } from '../model/message.js';
 import type { Recent } from './recent.js';
 
 /** Times are monotonic ms. */
-export interface Liveness {
+export interface Liveness extends LinksView {
   /** When this monitor was last known to be running. */
   now: number;
   /** The running groups by name, and the shortest of their intervals; null after a change. */
@@ -16,17 +17,10 @@ export interface Liveness {
   readonly changes: Map<string, number>;
   /** The groups that can only wait: for their turn to hold an election, or for a majority. */
   readonly waiting: Set<string>;
-  /** The number of the latest heartbeat, and when that was sent. It starts like `Pace.seq`. */
-  seq: number;
-  sentAtMs: number;
-  /** The send times of recent heartbeats, by number. */
-  readonly sent: Map<number, number>;
   /** Whether the next tick sends a heartbeat before the interval has passed. */
   isHurried: boolean;
-  /** Where the counts of withdrawals begin. It differs between runs, so that a restart looks like a lost withdrawal. */
-  readonly firstCount: number;
-  /** Grows whenever a lease may have been renewed, and the latest cause of that. */
-  renewals: number;
+  readonly startedAtUnixMs: number;
+  /** The latest cause of a renewal. */
   latest: 'heartbeat' | 'acknowledgement';
   /** When the next tick is due, and how late the latest ticks came. */
   dueAtMs: number;
@@ -56,13 +50,10 @@ export type LivenessEffect =
   | { readonly kind: 'interrupted' };
 
 /** What this monitor knows of a peer, whatever the group. It outlasts the connection. */
-export interface Link {
+export interface Link extends LinkView {
   isUp: boolean;
-  /** The peer's latest heartbeat, and when that was acknowledged. */
+  /** The number of the peer's latest heartbeat. */
   heardSeq: number;
-  heardAtMs: number;
-  /** When the latest heartbeat that the peer has acknowledged was sent. */
-  ackedAtMs: number;
   /** The latest round-trip times. */
   trips: Recent;
   /** When the link last came up or went down. */
@@ -72,24 +63,9 @@ export interface Link {
   /** The last long time without a message from it, and when that ended; null if this connection has had none. */
   silence: { readonly endMs: number; readonly ms: number } | null;
   load: Load;
-  /** The count of withdrawals sent to the peer. */
-  withdrawals: number;
-  /** The peer's withdrawals that were received without a gap; null until it has reported its count. */
-  received: { readonly first: number; last: number; readonly byGroup: Map<string, number> } | null;
-  /** By group. */
-  readonly standings: Map<string, Standing>;
-}
-
-/** While it lasts, the heartbeats and acknowledgements of a peer repeat its latest heartbeat and grant in one group. */
-export interface Standing {
-  /** The times of the link when it ended; null while it lasts. */
-  end: Pick<Link, 'heardAtMs' | 'ackedAtMs'> | null;
 }
 
 const NO_LOAD: Load = { lateMs: 0, backlogMs: 0, postponedMs: 0 };
-
-/** More withdrawals per ms than any run can send. */
-const COUNTS_PER_MS = 1000;
 
 export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetMs: number }): Liveness {
   const unixMs = Math.max(0, Math.round(now + unixOffsetMs));
@@ -99,12 +75,9 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
     cadence: null,
     changes: new Map(),
     waiting: new Set(),
-    seq: unixMs,
-    sentAtMs: Number.NEGATIVE_INFINITY,
-    sent: new Map(),
+    ...createLinks(unixMs),
     isHurried: false,
-    firstCount: COUNTS_PER_MS * unixMs,
-    renewals: 0,
+    startedAtUnixMs: unixMs,
     latest: 'heartbeat',
     dueAtMs: Number.POSITIVE_INFINITY,
     late: [],
@@ -118,22 +91,18 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
 }
 
 /** Creates the entry on first use. */
-export function linkTo({ links, firstCount, now }: Liveness, peer: MonitorId): Link {
+export function linkTo({ links, startedAtUnixMs, now }: Liveness, peer: MonitorId): Link {
   const known = links.get(peer);
   if (known !== undefined) return known;
   const link: Link = {
+    ...createLink(startedAtUnixMs),
     isUp: false,
     heardSeq: 0,
-    heardAtMs: Number.NEGATIVE_INFINITY,
-    ackedAtMs: Number.NEGATIVE_INFINITY,
     trips: [],
     changedAtMs: now,
     activeAtMs: now,
     silence: null,
     load: NO_LOAD,
-    withdrawals: firstCount,
-    received: null,
-    standings: new Map(),
   };
   links.set(peer, link);
   return link;

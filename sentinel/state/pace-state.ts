@@ -1,16 +1,14 @@
 // Latency measurements and backoff state. members/pace.ts derives timeouts from them, so that a slow disk or network
 // extends a timeout instead of exceeding it.
 
-import type { DurableRecord } from '../model/record.js';
-
 export interface Pace {
   /**
    * The sequence number of the last heartbeat. It starts at the Unix time in ms, so that a late reply to an earlier run
    * cannot match; no run sends more than one per ms.
    */
   seq: number;
-  /** The latest record being written, and when the disk last made progress; null if idle. */
-  writing: { readonly record: DurableRecord; readonly sinceMs: number } | null;
+  /** Since when a write has made no progress; the time of the latest step while the disk is idle. */
+  writingSinceMs: number;
   /** How long the disk needed for the latest record, and when that was written. */
   diskMs: number;
   writtenAtMs: number;
@@ -28,7 +26,7 @@ export interface Pace {
 export function newPace(nowUnixMs: number): Pace {
   return {
     seq: Math.round(nowUnixMs),
-    writing: null,
+    writingSinceMs: 0,
     diskMs: 0,
     writtenAtMs: 0,
     suspendedAtMs: Number.NEGATIVE_INFINITY,

@@ -1,11 +1,12 @@
 // Operator controls that restrict failover: pauses, manual rejoin and drained hosts.
 
+import { kernel } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { save, type State } from './state.js';
+import type { State } from './state.js';
 
 /**
  * The active pause, if any. Wall clocks play no part: each monitor counts from when it learned of the pause, and
@@ -49,12 +50,9 @@ export function onPeerPaused(state: State, overMs: number): void {
   if (overMs > pausedMs(state)) state.pauseBeganMs = state.now - overMs;
 }
 
-/** Starts to count if the group state that is about to be stored has a new pause. */
-export function noteNewPause(state: State, { pause }: GroupState): void {
-  const before = state.record.groupState?.pause;
-  if (pause?.untilUnixMs === before?.untilUnixMs && pause?.forMs === before?.forMs) return;
-  state.pauseBeganMs = state.now;
-  state.record = { ...state.record, pausedMs: 0 };
+/** Whether `next` has another pause than the stored group state, or none. Its count then starts again. */
+export function isNewPause({ record: { groupState } }: State, { pause }: GroupState): boolean {
+  return pause?.untilUnixMs !== groupState?.pause?.untilUnixMs || pause?.forMs !== groupState?.pause?.forMs;
 }
 
 /** A restart of all monitors extends a pause by at most this, plus their downtime. */
@@ -64,7 +62,8 @@ const SAVE_MS = 10_000;
 export function maybeSavePause(state: State): void {
   const overMs = pausedMs(state);
   const unsavedMs = overMs - (state.record.pausedMs ?? 0);
-  if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && pauseLeftMs(state) === 0)) save(state, { pausedMs: overMs });
+  if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && pauseLeftMs(state) === 0))
+    kernel.saveAnnotations(state, { pausedMs: overMs });
 }
 
 /** Within this tolerance, all monitors show the planned end of a pause, and hence the same text. */

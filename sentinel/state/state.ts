@@ -1,49 +1,42 @@
-// A monitor's complete state for one group, and the primitives that emit effects and persist changes.
+// A monitor's complete state for one group, and the primitives that emit effects.
 
+import { send, type KernelView, type StandingView } from '../kernel/index.js';
 import type { VirtualAddressHold } from './virtual-address-state.js';
 import type { RemoteActions } from './remote-action-state.js';
 import type { EventData } from '../model/event.js';
-import { promiseMs, type CoreConfig, type Periods } from '../model/config.js';
+import type { CoreConfig, Periods, LeaseLength } from '../model/config.js';
 import type { Leadership } from './leadership.js';
 import type { ServerHealth } from './detector.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Tenure } from './tenure.js';
-import type { Disarm, Guard } from './guard-state.js';
-import type { LeaseState } from './lease-state.js';
+import type { Guard } from './guard-state.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
-import type { MuteCause } from '../model/outcome.js';
 import type { Pace } from './pace-state.js';
 import type { Random } from './random.js';
-import type { Liveness, Standing } from './liveness-state.js';
+import type { Liveness } from './liveness-state.js';
 import type { Sleep } from './sleep-state.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
 import type { Version } from '../model/group-state.js';
 
-/** Plain data, so it can be copied and compared. */
-export interface State {
+/** Plain data, so it can be copied and compared. The part that the kernel owns is read-only. */
+export interface State extends KernelView {
   config: CoreConfig;
   periods: Periods;
-  /** Monotonic ms of the step in progress. */
-  now: number;
-  readonly startedAtMs: number;
   /** When this run started or, if later, received its first group state. */
   groupStateSinceMs: number;
   /** Converts `now` to Unix time in ms, for display. Changes when the host's clock is set. */
   unixOffsetMs: number;
-  record: DurableRecord;
-  /** The record known to be on disk. Only this is promised to other monitors. */
-  durable: DurableRecord;
   /** Shared by all groups of this monitor. */
   readonly liveness: Liveness;
   readonly sleep: Sleep;
   readonly pace: Pace;
-  readonly lease: LeaseState;
-  /** The fence of the local server. */
+  readonly leaseLength: LeaseLengthState;
   guard: Guard;
-  readonly disarm: Disarm;
+  /** Whether this monitor is about to stop. */
+  isStopping: boolean;
   /**
    * Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at
    * first.
@@ -51,10 +44,6 @@ export interface State {
   readonly tokens: { spent: Version | null; last: number };
   /** The virtual addresses on this host. */
   virtualAddress: VirtualAddressHold;
-  /** Started without persistent state: takes no part in votes until it has learned what it may have promised. */
-  isRecovering: boolean;
-  /** Why this monitor cannot keep its promises (its disk); null if it can. */
-  muted: MuteCause | null;
   /**
    * The monitor that last showed a different group state of the same version, and when; null if there was none. One of
    * the two group states was never agreed.
@@ -81,8 +70,6 @@ export interface State {
   pauseBeganMs: number;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
-  /** Whether to send a heartbeat at the end of this step. */
-  isHeartbeatDue: boolean;
   /** Since when news that is not urgent has waited for a heartbeat; null if there is none. */
   newsSinceMs: number | null;
   highWaterMarkSavedAtMs: number;
@@ -103,8 +90,6 @@ export interface State {
   enforcement: { readonly sinceMs: number; readonly mark: Position | null } | null;
   /** Why the local server could not be unfenced for a long time, and when that was last tried; null if it could. */
   lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null;
-  /** Cached, because each step looks them up many times. */
-  readonly localMonitors: LocalMonitorCache;
   /** Monitors that are being added, and until when to stay connected to each. */
   readonly joining: Map<MonitorId, number>;
   /** Vote requests that are deferred until a promise expires. */
@@ -119,15 +104,16 @@ export interface State {
   /** Diverged writes that this monitor is saving, or failed to save. */
   readonly divergences: Map<ServerId, Divergence>;
   readonly random: Random;
-  effects: Effect[];
 }
 
-/** Results of `localMonitorOf`, valid for `groupState`. */
-export interface LocalMonitorCache {
-  groupState: DurableRecord['groupState'];
-  readonly byServer: Map<ServerId, MonitorId | null>;
-  /** The server of which this monitor is the local monitor; null until that was looked up. */
-  own: { readonly server: ServerId | null } | null;
+/** How the length of the lease is being changed. The rules are in lease/lease-length.ts and reconfigure.ts. */
+interface LeaseLengthState {
+  /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
+  shorter: LeaseLength | null;
+  /** Whether the lease must outlast a restart of this monitor. */
+  isRestarting: boolean;
+  /** The longest lease that each voter has granted since the settings or the master last changed. */
+  readonly grantedMs: Map<MonitorId, number>;
 }
 
 /** The monitors that this one wants links to, and the group state from which they were chosen. */
@@ -158,7 +144,7 @@ export interface Peer {
   /** When that heartbeat itself came. The times in it count from then. */
   heartbeatAtMs: number | null;
   /** Null if the link has never repeated that heartbeat. */
-  standing: Standing | null;
+  standing: StandingView | null;
   /** The epoch in the peer's last heartbeat, even if implausible. */
   claimed: Epoch | null;
   /** Whether it has sent an implausible epoch since its last valid heartbeat. */
@@ -215,12 +201,8 @@ export interface Correction {
 }
 
 /** Adds an effect. Effects start in the order in which they are emitted. */
-export function emit(state: State, effect: Effect): void {
+export function emit(state: State, effect: Exclude<Effect, { readonly kind: 'persist' | 'fence' | 'unfence' }>): void {
   state.effects.push(effect);
-}
-
-export function send(state: State, to: MonitorId, message: Message): void {
-  emit(state, { kind: 'send', to, message });
 }
 
 /** Sends to every linked peer. */
@@ -248,25 +230,6 @@ export function emitEvent(state: State, data: EventData, given: Version | null =
     kind: 'event',
     event: { atUnixMs, version, master: groupState?.master ?? null, ...data },
   });
-}
-
-/**
- * Updates the durable record. Promises sent afterwards wait until it is on disk. While the disk is failing, the change
- * stays in memory, is promised to nobody, and is written by the next retry.
- *
- * The first record already includes the lease length, so that no lease has to wait for it. A monitor that is recovering
- * lost state writes nothing: after a restart it would mistake that record for everything it ever promised.
- */
-export function save(state: State, change: Partial<DurableRecord>): void {
-  const longestLeaseMs = Math.max(state.record.longestLeaseMs, promiseMs(state.config));
-  state.record = { ...state.record, longestLeaseMs, ...change };
-  if (state.muted !== null || state.isRecovering) return;
-  persistRecord(state);
-}
-
-export function persistRecord({ pace, now, record, effects }: State): void {
-  pace.writing = { record, sinceMs: pace.writing?.sinceMs ?? now };
-  effects.push({ kind: 'persist', record });
 }
 
 /** Progress in saving a server's diverged writes. */

@@ -64,7 +64,7 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
 }
 
 export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
-  const unled = { now, divergences: new Map(), guard: newGuard(now) };
+  const unled = { now, divergences: new Map(), guard: newGuard() };
   const views = [...serverHealth.values()].map((health) => viewOf(unled, health));
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }

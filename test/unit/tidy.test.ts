@@ -78,6 +78,14 @@ describe('the borders', () => {
     expect(side).to.deep.equal([]);
   });
 
+  it('let the policy reach the kernel only through its interface', () => {
+    const policy = CORE.filter(({ path }) => !path.startsWith('sentinel/kernel/'));
+    const side = policy.flatMap((file) =>
+      importsOf(file).filter((specifier) => /\/kernel\/(?!index\.js$)/.test(specifier)),
+    );
+    expect(side).to.deep.equal([]);
+  });
+
   it('keep tests and tools out of the product', () => {
     expect(PRODUCT.filter((file) => importsOf(file).some((specifier) => /\/(?:test|tools)\//.test(specifier)))).to.be
       .empty;

@@ -208,7 +208,7 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
   ),
   groupState: z.object({ kind: z.literal('groupState'), groupState }),
   leased: z.object({ kind: z.literal('leased'), seq: count, withdrawals: z.optional(count) }),
-  release: z.object({ kind: z.literal('release') }),
+  release: z.object({ kind: z.literal('release'), seq: count }),
   invite: z.object({ kind: z.literal('invite'), monitor }),
   probeRequest: z.object({ kind: z.literal('probeRequest'), server }),
   voteRequest: z.object({

@@ -38,7 +38,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     const world = formedWorld({ monitors: 4, servers: 3, settings: { lease, quorum: 2 }, prepare }, 1000);
     for (const n of [6, 7]) {
       const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;
-      world.feed(n, { kind: 'received', from: M(5), message: { kind: 'release' } });
+      world.feed(n, { kind: 'received', from: M(5), message: { kind: 'release', seq: Number.MAX_SAFE_INTEGER } });
       world.feed(n, { kind: 'received', from: M(8), message });
     }
     world.runUntil('the lease is lost', () => !hasOneMaster(world), 3000);

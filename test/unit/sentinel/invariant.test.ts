@@ -1,12 +1,9 @@
 import { expect } from 'chai';
-import { InvariantError, checkInvariants, invariant } from '../../../sentinel/invariant.js';
+import { InvariantError, invariant } from '../../../sentinel/model/invariant.js';
+import { checkInvariants } from '../../../sentinel/invariant.js';
 import type { Campaigning, Underway } from '../../../sentinel/state/leadership.js';
-import type { DurableRecord } from '../../../sentinel/model/record.js';
 import type { State } from '../../../sentinel/state/state.js';
-import { E, Lab, M, S, recordOf, groupStateOf, voteOf } from '../../kit/worlds/lab.js';
-
-/** Corrupts a healthy state, and returns the record as it was before the step. */
-type Corruption = (state: State) => DurableRecord;
+import { E, Lab, M, S, voteOf } from '../../kit/worlds/lab.js';
 
 const promoting: Underway = {
   state: 'promoting',
@@ -17,29 +14,17 @@ const promoting: Underway = {
   trail: [],
 };
 
-const corruptions: readonly [string, Corruption][] = [
-  ['the promised epoch never regresses', () => recordOf({ promised: E(2) })],
-  ['one vote for one candidate in an epoch', () => recordOf({ votedFor: M(7) })],
-  ['the group state never regresses', () => recordOf({ groupState: groupStateOf({ version: 2 }) })],
-  [
-    'no group state of an epoch above the promised one',
-    (state) => become(state, { groupState: groupStateOf({ epoch: E(2) }) }),
-  ],
-  [
-    'a target is set exactly while a change is in progress',
-    (state) => become(state, { groupState: groupStateOf({ target: S(6) }) }),
-  ],
-  ['no server twice in the order', (state) => become(state, { groupState: groupStateOf({ order: [S(5), S(5)] }) })],
-  ['no promotion without a plan in the group state', (state) => run(state, promoting)],
-  ['no more votes than voters', (state) => run(state, campaigning(5))],
+const corruptions: readonly [string, State['leadership']][] = [
+  ['no promotion without a plan in the group state', promoting],
+  ['no more votes than voters', campaigning(5)],
 ];
 
 describe('invariants', () => {
-  for (const [rule, corrupt] of corruptions) {
+  for (const [rule, leadership] of corruptions) {
     it(`${rule}: a state that breaks this rule throws`, () => {
       const { state } = new Lab();
-      const before = corrupt(state);
-      expect(() => checkInvariants(state, before)).to.throw(InvariantError, rule);
+      state.leadership = leadership;
+      expect(() => checkInvariants(state)).to.throw(InvariantError, rule);
     });
   }
 
@@ -49,23 +34,12 @@ describe('invariants', () => {
   });
 });
 
-function become(state: State, change: Partial<DurableRecord>): DurableRecord {
-  state.record = recordOf(change);
-  return recordOf({ promised: E(0), votedFor: null, groupState: null });
-}
-
-function run(state: State, leadership: State['leadership']): DurableRecord {
-  state.leadership = leadership;
-  return state.record;
-}
-
 function campaigning(votes: number): Campaigning {
   const all = Array.from({ length: votes }, (_, n) => [M(n), voteOf(E(1))] as const);
   return {
     state: 'campaigning',
     epoch: E(1),
     intent: { kind: 'failover' },
-    electorates: [],
     votes: new Map(all),
     sinceMs: 0,
     askedAtMs: 0,

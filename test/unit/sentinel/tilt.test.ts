@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import { kernel } from '../../../sentinel/kernel/index.js';
 import { step, tick } from '../../../sentinel/core.js';
 import { deadline } from '../../../sentinel/deadline.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
-import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
 import { inFailover, inSwitchover, stored } from '../../kit/worlds/leadership-lab.js';
 
@@ -70,7 +70,7 @@ describe('a suspension of the monitor', () => {
 
   it('is not counted as disk latency', () => {
     const lab = Lab.healthy();
-    persistRecord(lab.state);
+    kernel.persist(lab.state);
     tick(lab.state, lab.now + 20);
     tick(lab.state, lab.now + 60_000);
     expect(diskMs(lab.state)).to.equal(20);

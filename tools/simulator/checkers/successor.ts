@@ -35,6 +35,8 @@ export function watchSuccessors(cluster: Cluster): Observer {
     // A successor recorded by an earlier leader is not a new choice, nor is the fallback after a failed promotion.
     if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || before?.target === groupState.target)
       return;
+    // The operator has chosen it.
+    if (groupState.forced === groupState.target) return;
     stability.update();
     const heard = highWaterMarks.get(`${groupState.epoch} ${host.monitor}`)?.highWaterMarks ?? [];
     const silenceMs = (monitor: MonitorId): number => cluster.scheduler.now - (heardAtMs.get(host)?.get(monitor) ?? 0);

@@ -99,6 +99,8 @@ const SHARED: ReadonlySet<string> = new Set([
   'periods',
   'record',
   'durable',
+  'writing',
+  'source',
   'report',
   'heartbeat',
   'groupState',

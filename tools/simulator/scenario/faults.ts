@@ -182,7 +182,7 @@ export function repair(world: World): void {
     keepBusy(host, 0, world.now);
     world.processes.endBacklog(host);
     world.processes.wake(host);
-    if (host.state?.disarm.isStopping === true) world.processes.kill(host);
+    if (host.state?.isStopping === true) world.processes.kill(host);
     world.processes.start(host);
   }
   world.heal();

@@ -157,7 +157,7 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: fc.constant('invite'), monitor: monitor }),
   fc.record({ kind: fc.constant('probeRequest'), server }),
   fc.record({ kind: fc.constant('leased'), seq: count }),
-  fc.record({ kind: fc.constant('release') }),
+  fc.record({ kind: fc.constant('release'), seq: count }),
   fc.record({
     kind: fc.constant('voteRequest'),
     epoch: anEpoch,

@@ -45,7 +45,7 @@ describe('a group beside others that are changing', () => {
   it('leaves its master unfenced while it waits to form', () => {
     const world = crowd(new World(), 24);
     world.run(4500);
-    expect([world.state(5).record.promised, world.state(5).guard.state]).to.deep.equal([0, 'unknown']);
+    expect([world.state(5).record.promised, world.state(5).fence.state]).to.deep.equal([0, 'unknown']);
     world.runUntil('a healthy group', () => isHealthy(world));
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { onWritten } from '../../../../sentinel/consensus/group-state-write.js';
 import type { Written } from '../../../../sentinel/model/message.js';
 import { compareGroupStates, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { inSwitchover } from '../../../kit/worlds/leadership-lab.js';
 
 describe('a write of the group state', () => {
   const rows: readonly [string, number, Partial<GroupState>, boolean, number][] = [
@@ -72,27 +72,19 @@ describe('a write of the group state', () => {
 });
 
 describe('the responses to a write', () => {
-  const groupState = groupStateOf({ epoch: E(5), version: 3 });
-  const rows: readonly [string, Partial<Written>, boolean, boolean][] = [
-    ['stored', {}, true, false],
-    ['stored, but an earlier version', { version: 2 }, false, false],
-    ['refused because of a higher epoch: the leader must stop', { isStored: false, promised: E(6) }, false, true],
-    ['refused without a higher epoch', { isStored: false, promised: E(5) }, false, false],
-    ['of another epoch', { epoch: E(4) }, false, false],
+  const rows: readonly [string, Partial<Written>, string][] = [
+    ['stored', {}, 'holding'],
+    ['stored, but an earlier version', { version: 1 }, 'recording'],
+    ['refused because of a higher epoch: the leader must stop', { isStored: false, promised: E(3) }, 'looking'],
+    ['refused without a higher epoch', { isStored: false }, 'recording'],
+    ['of another epoch', { epoch: E(1) }, 'recording'],
   ];
-  for (const [what, change, counts, isOver] of rows) {
+  for (const [what, change, leadership] of rows) {
     it(what, () => {
-      const stored = new Set([M(6)]);
-      const answer: Written = { kind: 'written', epoch: E(5), version: 3, isStored: true, promised: E(5), ...change };
-      expect(onWritten(M(7), answer, { groupState, stored, refused: new Set(), sentAtMs: 0 })).to.equal(isOver);
-      expect(stored.has(M(7))).to.equal(counts);
+      const answer: Written = { kind: 'written', epoch: E(2), version: 2, isStored: true, promised: E(2), ...change };
+      expect(inSwitchover('recording').hear(7, answer).leadership).to.equal(leadership);
     });
   }
-
-  it('are ignored when nothing is being written', () => {
-    const answer = { kind: 'written', epoch: E(5), version: 3, isStored: false, promised: E(6) } as const;
-    expect(onWritten(M(7), answer, null)).to.equal(false);
-  });
 });
 
 describe('a group state that a peer sends without a write', () => {

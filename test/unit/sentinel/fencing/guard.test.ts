@@ -113,7 +113,7 @@ describe('the guard of the local server', () => {
     const lab = Lab.healthy({ self: 7 }).passHealthy(300);
     lab.learn(5, groupStateOf({ version: 8, ...without }));
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
-    expect(lab.state.guard.state).to.equal('fencing');
+    expect(lab.state.fence.state).to.equal('fencing');
     lab.learn(5, groupStateOf({ version: 9, ...without, next }));
     lab.performed('fence', 7);
     lab.learn(5, groupStateOf({ version: 10, ...next })).take();
@@ -129,7 +129,7 @@ describe('the guard of the local server', () => {
       expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
       expect(lab.sent('release')).to.deep.equal([]);
       lab.performed('unfence', 5, isUnfenced ? undefined : FAILED);
-      expect(lab.state.guard.state).to.equal(isUnfenced ? 'unfenced' : 'fenced');
+      expect(lab.state.fence.state).to.equal(isUnfenced ? 'unfenced' : 'fenced');
       expect(lab.sent('release').length > 0).to.equal(!isUnfenced);
     }
   });
@@ -161,7 +161,7 @@ describe('the guard of the local server', () => {
   it('assumes that a restarted server accepts writes, and fences it', () => {
     const lab = fencedMaster();
     lab.pass(10).see(5, reportOf('master', { instance: 'another process', isFenced: false }));
-    expect(lab.state.guard.state).to.equal('unknown');
+    expect(lab.state.fence.state).to.equal('unknown');
     lab.passWithoutVoters(150);
     expect(lab.wanted('fence')).to.have.length(1);
   });
@@ -245,7 +245,7 @@ describe('the guard of the local server', () => {
     /** Time passes under a lease, and the server stays unfenced. */
     const serve = (lab: Lab): void => {
       for (let n = 0; n < 30; n++) lab.pass(50).answerProbes().grantLease();
-      expect(lab.state.guard.state).to.equal('unfenced');
+      expect(lab.state.fence.state).to.equal('unfenced');
     };
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
       void lab.learn(6, groupStateOf({ version, order: servers.map(S) }));
@@ -295,11 +295,11 @@ describe('the guard of the local server', () => {
   it('ignores the result of an attempt to unfence another server', () => {
     const lab = Lab.healthy({ self: 5 });
     lab.grantLease();
-    expect(lab.state.guard.state).to.equal('unfencing');
+    expect(lab.state.fence.state).to.equal('unfencing');
     lab.performed('unfence', 6, FAILED);
-    expect(lab.state.guard.state).to.equal('unfencing');
+    expect(lab.state.fence.state).to.equal('unfencing');
     lab.performed('unfence', 5);
-    expect(lab.state.guard.state).to.equal('unfenced');
+    expect(lab.state.fence.state).to.equal('unfenced');
   });
 
   it('fences its server again when another program has unfenced it', () => {
@@ -332,9 +332,10 @@ describe('the watchdog of the local server', () => {
     expect(watchdogCommand(lab.state)).to.deep.equal({ kind: 'disarm', server });
   });
 
-  it('is disarmed for a replica, and left to expire for a master whose monitor has just started', () => {
+  it('is left to expire until the server is fenced, whatever role the server reports', () => {
     const replica = Lab.healthy({ self: 6 });
-    expect(watchdogCommand(replica.state)).to.deep.equal({ kind: 'disarm', server: S(6) });
+    expect(watchdogCommand(replica.state)).to.deep.equal({ kind: 'expire', server: S(6) });
+    expect(watchdogCommand(replica.performed('fence', 6).state)).to.deep.equal({ kind: 'disarm', server: S(6) });
     expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.deep.equal({ kind: 'expire', server });
   });
 

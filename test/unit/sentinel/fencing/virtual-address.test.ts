@@ -139,7 +139,7 @@ describe('the virtual addresses of a group', () => {
     lab.passWithoutVoters(900);
     lab.grantLease();
     lab.passWithoutVoters(200);
-    expect(lab.state.guard.state).to.equal('unfencing');
+    expect(lab.state.fence.state).to.equal('unfencing');
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
   });
 

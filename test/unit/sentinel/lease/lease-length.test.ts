@@ -39,7 +39,7 @@ describe('the longest lease on record', () => {
     for (const lengthMs of [20_000, 9000, 1000, 4000, 1000, 1000, 1000, 1000, 1000, 1000, 1000, 1000])
       for (let n = 0; n < 50; n++) {
         ask(lengthMs, 100);
-        const leftMs = (lab.state.lease.given?.untilMs ?? 0) - lab.now;
+        const leftMs = (lab.state.promises.given?.untilMs ?? 0) - lab.now;
         expect(lab.state.record.longestLeaseMs).to.be.at.least(leftMs);
       }
     expect(lab.state.record.longestLeaseMs).to.be.below(20_000);

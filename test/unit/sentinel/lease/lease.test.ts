@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { GroupState } from '../../../../sentinel/model/group-state.js';
 import { watchdogCommand } from '../../../../sentinel/index.js';
 import { E, Lab, M, S, heartbeatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
@@ -17,7 +18,7 @@ describe('a voter and the lease', () => {
   it('promises a lease to the master’s local monitor if both have the same group state', () => {
     const lab = voter().hear(5, asks());
     expect(lab.sent('leased').at(-1)).to.deep.equal({ kind: 'leased', seq: 7 });
-    expect(lab.state.lease.given).to.include({ localMonitor: M(5), untilMs: lab.now + 1000 });
+    expect(lab.state.promises.given).to.include({ localMonitor: M(5), untilMs: lab.now + 1000 });
   });
 
   const refusals: readonly [string, (lab: Lab) => Lab][] = [
@@ -57,7 +58,7 @@ describe('a voter and the lease', () => {
 
   it('votes immediately when the local monitor has released its lease', () => {
     const lab = boundVoter();
-    lab.hear(5, { kind: 'release' }).hear(7, candidacy);
+    lab.hear(5, { kind: 'release', seq: 7 }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
@@ -69,12 +70,21 @@ describe('a voter and the lease', () => {
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
-  it('promises the old master of a switchover nothing after a restart, while its successor may have a lease', () => {
-    const groupState = groupStateOf({ phase: 'switchover', target: S(7) });
-    const lab = Lab.healthy({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }) });
-    lab.cut(7);
-    expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
-    expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
+  it('keeps its promise when a release arrives after a later request', () => {
+    const lab = voter()
+      .hear(5, asks({ seq: 8 }))
+      .hear(5, { kind: 'release', seq: 7 });
+    expect(lab.state.promises.given?.localMonitor).to.equal(M(5));
+  });
+
+  it('is asked for none under a switchover that an earlier run has planned, and may have completed', () => {
+    const requests = (groupState: GroupState) =>
+      Lab.healthy({ self: 5, record: recordOf({ groupState }) })
+        .pass(300)
+        .sent('heartbeat')
+        .filter(({ lease }) => lease !== null);
+    expect(requests(groupStateOf())).not.to.be.empty;
+    expect(requests(groupStateOf({ phase: 'switchover', target: S(7) }))).to.be.empty;
   });
 
   it('promises a longer lease than ever before only when that length is on its disk', () => {
@@ -91,7 +101,7 @@ describe('a voter and the lease', () => {
     const untilMs = lab.now + 1500;
     lab.pass(10).hear(5, asks({ lease: { lengthMs: 500 } }));
     expect(lab.sent('leased')).to.have.length(2);
-    expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
+    expect(lab.state.promises.given?.untilMs).to.equal(untilMs);
   });
 
   it('keeps a longer promise even if the group state has since changed, provided that the master has not', () => {
@@ -102,7 +112,7 @@ describe('a voter and the lease', () => {
     lab.pass(10).learn(5, groupState);
     lab.hear(5, asks({ version: groupState, lease: { lengthMs: 500 } }));
     expect(lab.sent('leased')).to.have.length(2);
-    expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
+    expect(lab.state.promises.given?.untilMs).to.equal(untilMs);
   });
 
   it('promises a lease even if its disk fails, because it then cannot vote for another monitor', () => {
@@ -143,7 +153,7 @@ describe('a local monitor and the lease', () => {
     const lab = localMonitor();
     lab.pass(50).hear(6, { kind: 'leased', seq: lab.state.pace.seq });
     lab.see(5, reportOf('master')).pass(3000);
-    expect(lab.state.guard.state).to.equal('fencing');
+    expect(lab.state.fence.state).to.equal('fencing');
     lab.take();
     lab.hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.refusal).to.deep.equal({ kind: 'masterUnfenced', master: S(5) });

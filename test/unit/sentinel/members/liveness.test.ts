@@ -221,7 +221,7 @@ describe('a voter of several groups', () => {
     return monitor;
   };
   const ends = (monitor: Monitor): readonly unknown[] =>
-    [0, 1].map((n) => monitor.tick(n).group(n).lease.given?.untilMs);
+    [0, 1].map((n) => monitor.tick(n).group(n).promises.given?.untilMs);
   const withdrawn = ({ sent }: Monitor): readonly string[] =>
     sent.flatMap((message) => (message.kind === 'withdrawal' ? message.group : []));
 
@@ -246,7 +246,7 @@ describe('a voter of several groups', () => {
   ] as const satisfies readonly (readonly [string, Message])[]) {
     it(`withdraws one grant, and keeps the promise to its end, when ${what}`, () => {
       const monitor = voter();
-      monitor.group(0).lease.owedUntilMs = 0;
+      Object.assign(monitor.group(0).promises, { owedUntilMs: 0 });
       monitor.pass(100).beat(0).hear(0, message).pass(300).beat(0);
       expect(withdrawn(monitor)).to.deep.equal(['g0']);
       expect(monitor.sent.at(-1)).to.deep.equal({ kind: 'linkAck', seq: 1, withdrawals: 1 });
@@ -266,13 +266,13 @@ describe('a voter of several groups', () => {
   });
 
   it('withdraws a grant that was released', () => {
-    expect(withdrawn(voter().hear(0, { kind: 'release' }))).to.deep.equal(['g0']);
+    expect(withdrawn(voter().hear(0, { kind: 'release', seq: 7 }))).to.deep.equal(['g0']);
   });
 
   it('does not revive a promise that it has seen expire', () => {
     const monitor = voter();
     for (let n = 0; n < 11; n++) monitor.pass(100).tick(0);
-    expect(monitor.beat(0).tick(0).group(0).lease.given?.untilMs).to.equal(1000);
+    expect(monitor.beat(0).tick(0).group(0).promises.given?.untilMs).to.equal(1000);
     expect(withdrawn(monitor)).to.deep.equal(['g0']);
   });
 

@@ -1,15 +1,6 @@
 import { expect } from 'chai';
-import {
-  canLead,
-  hasQuorum,
-  isEnough,
-  localMonitorOf,
-  minReplicas,
-  mutedReason,
-  serversOf,
-  usableVoters,
-  votersOf,
-} from '../../../../sentinel/members/members.js';
+import { isEnough, localMonitorOf, serversOf, votersOf } from '../../../../sentinel/kernel/index.js';
+import { canLead, hasQuorum, minReplicas, mutedReason, usableVoters } from '../../../../sentinel/members/members.js';
 import { monitorId, serverId } from '../../../../sentinel/model/ids.js';
 import { Lab, M, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 

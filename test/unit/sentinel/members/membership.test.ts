@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { isBoundByFormerVoters } from '../../../../sentinel/kernel/index.js';
 import { isOneStep, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
-import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { eventDetail } from '../../../../src/texts/events.js';
 import { World } from '../../../../tools/simulator/world/world.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
@@ -177,7 +177,7 @@ describe('a voter that promised a lease', () => {
     const [four, five] = [[5, 6, 7, 8].map(M), [5, 6, 7, 8, 9].map(M)];
     const lab = promised().learn(5, joint({ version: 3, voters: four, next: null }));
     lab.pass(300).hear(5, heartbeatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
-    expect(lab.state.lease.given?.groupState.version).to.equal(3);
+    expect(lab.state.promises.given?.groupState.version).to.equal(3);
     const second = joint({ version: 4, voters: four, next: { order: [S(5)], voters: five, former: [] } });
     lab.hearWrite(5, second);
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);

@@ -67,7 +67,8 @@ export class WatchingSite {
       const awake = [...this.#watches].filter(([monitor]) => !this.paused.has(monitor));
       this.#now = Math.min(end, ...awake.map(([, watch]) => Math.max(watchDeadline(watch), this.#now + 1)));
       // The heartbeats on the links.
-      for (const [, { liveness }] of awake) for (const [peer] of awake) linkTo(liveness, peer).heardAtMs = this.#now;
+      for (const [, { liveness }] of awake)
+        for (const [peer] of awake) Object.assign(linkTo(liveness, peer), { heardAtMs: this.#now });
       for (const [monitor] of awake) this.feed(monitor, null);
     }
   }

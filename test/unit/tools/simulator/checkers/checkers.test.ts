@@ -128,7 +128,7 @@ describe('the durability checker', () => {
       false,
     ],
     ['a promise', { kind: 'leased', seq: 1 }, true],
-    ['a release', { kind: 'release' }, true],
+    ['a release', { kind: 'release', seq: 7 }, true],
   ] as const) {
     it(`${isTrue ? 'accepts' : 'refuses'} ${name}`, () => {
       expect(unpersistedPromise(message, backing) === null).to.equal(isTrue);

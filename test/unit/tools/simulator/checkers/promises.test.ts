@@ -40,7 +40,7 @@ describe('the lease promise checker', () => {
   it('detects a promise that ends early, unless the local monitor has released it', () => {
     const early = heartbeatOf({ promise: { localMonitor: M(5), leftMs: 400 } });
     expect(() => bound().says(early)).to.throw('600 ms early');
-    bound().hears({ kind: 'release' }).says(early);
+    bound().hears({ kind: 'release', seq: 7 }).says(early);
   });
 
   it('accepts one change of voters during a lease, and detects a second one', () => {

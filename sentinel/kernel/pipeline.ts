@@ -1,8 +1,8 @@
 // Orders effects against disk writes. A promise is sent only once the record that it depends on is durable. All other
 // effects start immediately, in order.
 
-import type { Effect } from './model/effect.js';
-import type { DurableRecord } from './model/record.js';
+import type { Effect } from '../model/effect.js';
+import type { DurableRecord } from '../model/record.js';
 
 export type OutgoingEffect = Exclude<Effect, { readonly kind: 'persist' }>;
 

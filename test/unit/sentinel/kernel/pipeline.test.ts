@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { endWrite, isPromise, newPipeline, pushEffects } from '../../../sentinel/pipeline.js';
-import type { Effect } from '../../../sentinel/model/effect.js';
-import type { Message } from '../../../sentinel/model/message.js';
-import type { DurableRecord } from '../../../sentinel/model/record.js';
-import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../kit/worlds/lab.js';
+import { endWrite, isPromise, newPipeline, pushEffects } from '../../../../sentinel/kernel/index.js';
+import type { Effect } from '../../../../sentinel/model/effect.js';
+import type { Message } from '../../../../sentinel/model/message.js';
+import type { DurableRecord } from '../../../../sentinel/model/record.js';
+import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
 
 const persist = (promised: number): Effect => ({ kind: 'persist', record: recordOf({ promised: E(promised) }) });
 const send = (message: Message): Effect => ({ kind: 'send', to: M(7), message });

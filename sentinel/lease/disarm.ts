@@ -2,9 +2,10 @@
 // purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
 // replaces the master unless it is known to have stopped (failover/fence-proof.ts).
 
-import { holdsLease, localMaster } from '../lease/lease.js';
-import { isHeardByOthers, isPresent, localMonitorOf } from '../members/members.js';
-import { isAtRest, type Amendment, type GroupState } from '../model/group-state.js';
+import { localMaster, localMonitorOf, mayDisarm } from '../kernel/index.js';
+import { holdsLease } from './lease.js';
+import { isHeardByOthers, isPresent } from '../members/members.js';
+import { isAtRest, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Amendments } from '../state/leadership.js';
@@ -31,21 +32,9 @@ export function firstDisarm(state: State, master: ServerId): Amendment {
   return isClosed ? {} : { isDisarmed: true };
 }
 
-/**
- * Whether the local master may accept writes without its watchdog. The group state alone does not permit that, because a
- * majority may never store it, or may have a later one.
- */
-export function mayDisarm(state: State): boolean {
-  if (!wantsDisarm(state) || localMaster(state) === null) return false;
-  return state.disarm.recordedInEpoch === state.record.promised || !isRuleOn(state.config, 'record-before-disarm');
-}
-
-/** Whether the local master must stay fenced until `mayDisarm`. One that accepts writes already has had that permission. */
-export function awaitsDisarm(state: State, server: ServerId): boolean {
-  const { config, guard, record } = state;
-  if (config.isWatchdogOff !== true || guard.state === 'unfenced' || guard.state === 'unfencing') return false;
-  const isOpen = guard.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
-  return !mayDisarm(state) && !(isOpen && record.groupState?.isDisarmed === true);
+/** Whether the local master cannot be unfenced until a majority has stored that it has no watchdog. */
+export function awaitsDisarm(state: State): boolean {
+  return state.config.isWatchdogOff === true && !mayDisarm(state);
 }
 
 /** The amendment that the master's local monitor must make next, or null. */
@@ -53,18 +42,8 @@ export function disarmStep(state: State): Amendments | null {
   const { groupState } = state.record;
   if (groupState === null || !isAtRest(groupState) || localMaster(state) === null) return null;
   if (wantsDisarm(state)) return mayDisarm(state) ? null : { proposed: { isDisarmed: true }, decided: null };
-  const isArmed = state.disarm.isArmed && state.guard.state === 'unfenced' && holdsLease(state);
+  const isArmed = state.fence.watchdog === 'armed' && state.fence.state === 'unfenced' && holdsLease(state);
   return isArmed && groupState.isDisarmed === true ? { proposed: { isDisarmed: undefined }, decided: null } : null;
-}
-
-/** Whether an unfence need not find the watchdog armed. */
-export function isWatchdogWaived(state: State): boolean {
-  return state.config.isWatchdogOff === true || mayDisarm(state);
-}
-
-/** A majority has stored this group state, which this monitor has written. */
-export function noteRecorded(state: State, { epoch, phase, isDisarmed: isRecorded }: GroupState): void {
-  if (isRecorded === true && phase === 'stable' && localMaster(state) !== null) state.disarm.recordedInEpoch = epoch;
 }
 
 /**
@@ -74,11 +53,11 @@ export function noteRecorded(state: State, { epoch, phase, isDisarmed: isRecorde
 export function isReadyToStop(state: State): boolean {
   const { groupState } = state.record;
   if (groupState === null || currentPause(state) === null) return true;
-  if (localMaster(state) !== null) return mayDisarm(state) || !holdsLease(state);
-  return state.durable.groupState?.isDisarmed === true || state.lease.given?.isRenewed !== true;
+  if (localMaster(state) !== null) return state.fence.watchdog === 'disarmed' || !holdsLease(state);
+  return state.durable.groupState?.isDisarmed === true || state.promises.given?.isRenewed !== true;
 }
 
 /** An operator who stops the master's monitor during a pause means the master to go on. */
-function wantsDisarm(state: State): boolean {
-  return state.config.isWatchdogOff === true || (state.disarm.isStopping && currentPause(state) !== null);
+export function wantsDisarm(state: State): boolean {
+  return state.config.isWatchdogOff === true || (state.isStopping && currentPause(state) !== null);
 }
