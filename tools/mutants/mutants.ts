@@ -422,13 +422,13 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a group that is founded on a writable master records it as disarmed',
-    'fencing/disarm.ts',
+    'lease/disarm.ts',
     'return isClosed ? {} : { isDisarmed: true };',
     'return isClosed ? {} : {};',
   ),
   mutant(
     'the watchdog is disarmed only when a majority has stored that',
-    'fencing/disarm.ts',
+    'lease/disarm.ts',
     'state.disarm.recordedInEpoch === state.record.promised ||',
     'state.record.promised >= 0 ||',
   ),
@@ -440,7 +440,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a master counts as armed again only after an unfence has proven it',
-    'fencing/disarm.ts',
+    'lease/disarm.ts',
     "state.disarm.isArmed && state.guard.state === 'unfenced' && holdsLease(state)",
     'holdsLease(state)',
   ),

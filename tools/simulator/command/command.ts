@@ -2,6 +2,7 @@
 
 import { Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { rate } from './report.js';
+import { runKernelSeeds } from './run-kernel.js';
 import { createProgress, PROGRAM, runSeeds, UNLIMITED, type Simulation } from './run-seeds.js';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
@@ -23,6 +24,7 @@ export async function runSimulator(args: readonly string[], io: Io): Promise<num
     const budget = parseInteger('--budget', flags.budget, [100, 10_000_000]) ?? 100_000;
     // Loading the whole product would slow down every other run.
     if (flags.whole === true) return await (await import('./run-whole.js')).runWhole(io, simulation);
+    if (flags.kernel === true) return runKernelSeeds(io, simulation);
     return flags.exhaustive === true ? search(io, simulation, budget) : await runSeeds(io, simulation);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
@@ -59,6 +61,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--without <rule...>', 'disable safety rules, to test the checkers')
     .option('--stop', 'stop at the first violation')
     .option('--whole', 'run whole monitors, and commands of ts against each other')
+    .option('--kernel', 'run the safety kernel alone, under a random policy')
     .option('--exhaustive', 'explore all interleavings of a small world')
     .option('--budget <states>', 'maximum number of states to explore (default: 100000)')
     .option('--trace', 'print the full trace of the last world')
@@ -88,6 +91,11 @@ function toSimulation(flags: Flags): Simulation {
     rejectWith('--whole', [
       ...world,
       ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, jobs: flags.jobs, clocks, without }),
+    ]);
+  if (flags.kernel === true)
+    rejectWith('--kernel', [
+      ...world,
+      ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, whole: flags.whole, jobs: flags.jobs, clocks }),
     ]);
   const conflict = findConflict(flags);
   if (conflict !== null) throw new AppError('E_USAGE', conflict);
