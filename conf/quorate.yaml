@@ -135,7 +135,7 @@ groups:
     # How long the monitors promise not to replace the master. Without these promises it refuses writes.
     #lease: 5s                         # default: down_after, at least 500ms
 
-    # The kernel stops the traffic of a master whose monitor is dead or hangs for a whole lease. A failover follows.
+    # Stops the writes of a master whose monitor is dead or hangs for a whole lease. A failover follows.
     watchdog: true
 
     # The last resort against a hung master that the packet filter cannot stop: docs/concepts/fencing.md

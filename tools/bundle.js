@@ -89,6 +89,7 @@ const services = [
   'main/quorate-allow.js',
   'main/quorate-backup.js',
   'main/quorate-container.js',
+  'main/quorate-fence.js',
 ];
 // The order of the entry points decides the names of the shared files, which must be the same in every build.
 const programs = [...services, ...[...largeCommands].toSorted((a, b) => a.localeCompare(b))];

@@ -50,7 +50,8 @@ async function serve(
     onFault: reportLogFailure,
   });
   onGroups(config.groups.length);
-  const environment = systemEnvironment({ log, lastLines, crash: () => process.exit(99) });
+  const guardSocket = process.env['QUORATE_FENCE_SOCKET'] || undefined;
+  const environment = systemEnvironment({ log, lastLines, guardSocket, crash: () => process.exit(99) });
   const opening = openMonitor({ ...environment, file, allowsSimulatedFailures });
   const reload = ({ daemon }: Monitor) => daemon.reload() && setLevel(file.loaded.config.logLevel);
   // The file has been read, so a reload that arrives while the data directory is being opened must not be lost.

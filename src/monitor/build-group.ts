@@ -23,6 +23,7 @@ import type { Caller, EngineSettings, Home, Identity, Relay } from '../engines/c
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 import type { Environment } from './environment.js';
+import { Guards } from './guards.js';
 import { AuditPace } from '../engines/contract/audit-pace.js';
 import { releaseServer } from './release-server.js';
 
@@ -69,12 +70,14 @@ export class GroupBuilder {
   #packetFilter: Promise<WatchdogProgram | null> | null = null;
   readonly #devices = new Map<string, WatchdogProgram>();
   readonly #auditPace = new AuditPace();
+  readonly #guards: Guards;
 
   constructor(options: BuildGroupOptions) {
     this.#options = options;
     this.#programs = options.openPrograms();
     this.#portBlock = createPortBlock(() => this.#programs('quorate-block'), options.resolver.self);
     this.#lostStore = openLostStore(options);
+    this.#guards = new Guards(options);
   }
 
   /** Rejects if a certificate is unusable or a socket cannot be opened. Nothing stays open in that case. */
@@ -93,8 +96,10 @@ export class GroupBuilder {
     const mover = await this.openMover(config, group);
     const programs = this.#programs;
     const { hasWatchdog, watchdogDevice: device } = group;
+    if (hasWatchdog !== true) void this.#guards.disarm(engine, group.servers);
     const watchdogs = [
       ...(hasWatchdog === true && packetFilter !== null ? [packetFilter] : []),
+      ...(hasWatchdog === true ? this.#guards.programsOf(engine, packetFilter !== null) : []),
       ...(device === undefined ? [] : [this.#deviceProgram(device)]),
     ].map((program) => new Watchdog({ program, timers, log }));
     const powerFence =
@@ -162,6 +167,7 @@ export class GroupBuilder {
       engine,
       probe: () => this.#probe(config, group),
       admit: async () => hasWatchdog && (await filter.send({ kind: 'expire', server })),
+      disarmGuard: () => this.#guards.disarm(engine, [server]),
       open: async () => [
         ...(hasWatchdog ? [await filter.send({ kind: 'disarm', server })] : []),
         ...(isFiltered ? [await this.#portBlock.clear(server, PROBE_TIMEOUT_MS)] : []),
@@ -234,7 +240,7 @@ export class GroupBuilder {
 
 type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };
 
-/** Null if this host cannot run a watchdog. A loopback cluster needs none, because it cannot be partitioned. */
+/** Null if this host has no packet filter. The servers of a loopback cluster share their port, which it would close. */
 async function packetFilterOf(
   options: WithConfig,
   guarded: readonly GroupConfig[],

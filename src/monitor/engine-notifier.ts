@@ -55,7 +55,6 @@ export function engineNotifier(engine: Engine): (state: State) => void {
       policy: {
         acknowledgements: acknowledgementsOf(state).required,
         mayBeStale,
-        minHealthyReplicas: state.config.minHealthyReplicas,
         leaseMs: state.config.lease.lengthMs,
       },
     });

@@ -26,6 +26,8 @@ export interface Environment {
   readonly engineOf: (name: EngineName) => EngineKind;
   /** Each pool runs its own instances of the privileged programs. */
   readonly openPrograms: () => CoprocessPool;
+  /** The socket of a `quorate-fence` that another program starts. By default the monitor starts its own. */
+  readonly guardSocket?: string | undefined;
   readonly openChannels: (receivers: readonly ReceiverConfig[], config: MonitorConfig) => readonly Channel[];
   readonly log: Log;
   /** The tail of the log, oldest line first. */

@@ -13,6 +13,8 @@ export interface ServerRelease {
   readonly probe: () => Promise<ReadonlyMap<ServerId, ProbeResult>>;
   /** Lets this monitor through a watchdog that has expired. */
   readonly admit: () => Promise<unknown>;
+  /** Resolves with the reason if that fails. */
+  readonly disarmGuard: () => Promise<string | null>;
   /** Disarms the watchdog, and removes the port block. */
   readonly open: () => Promise<readonly FenceOutcome[]>;
 }
@@ -20,10 +22,12 @@ export interface ServerRelease {
 const TIMEOUT_MS = 8000;
 
 export async function releaseServer(release: ServerRelease): Promise<ReleaseResult> {
-  const { server, master, engine, probe, admit, open } = release;
+  const { server, master, engine, probe, admit, disarmGuard, open } = release;
   await admit();
   const refusal = whyNotReleased(server, master, await probe());
   if (refusal !== null) return { isDone: false, reason: `${server} ${refusal}` };
+  // Nothing would undo a fence that the guard applied after the release.
+  const obstacle = await disarmGuard();
   await admit();
   const attached = engine.attach(server);
   const result = await attached.release?.({ mayUnfence: server === master, timeoutMs: TIMEOUT_MS });
@@ -33,6 +37,8 @@ export async function releaseServer(release: ServerRelease): Promise<ReleaseResu
   const failure = outcomes.find((outcome) => outcome.result === 'failed');
   if (failure !== undefined)
     return { isDone: false, reason: `${server} may be blocked by nftables: ${failure.detail}` };
+  if (obstacle !== null && result?.isDone !== false)
+    return { isDone: false, reason: `${server} may yet be fenced by its guard: ${obstacle}` };
   return result ?? { isDone: true, warning: null };
 }
 

@@ -10,7 +10,7 @@ import { uptimeAfter } from '../platform/processes/uptime.js';
 import { processorMs, systemTimers as timers } from '../platform/timers.js';
 import type { Environment } from './environment.js';
 
-export function systemEnvironment(own: Pick<Environment, 'log' | 'lastLines' | 'crash'>): Environment {
+export function systemEnvironment(own: Pick<Environment, 'log' | 'lastLines' | 'crash' | 'guardSocket'>): Environment {
   const nowUnixMs = Date.now;
   return {
     ...own,

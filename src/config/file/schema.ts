@@ -386,7 +386,7 @@ const group = z.strictObject({
   watchdog: withDefault(
     flag,
     true,
-    'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, even after it is replaced.',
+    'Whether the packet filter or a guard stops the writes of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, even after it is replaced.',
   ),
   allow_kill: withDefault(
     flag,
@@ -397,7 +397,7 @@ const group = z.strictObject({
   min_healthy_replicas: optional(
     wholeNumber(0, 1000),
     'half of the servers in the group, rounded down; 0 with two',
-    'The master refuses writes with fewer healthy replicas than this, even if its monitor is dead. 0 disables the check.',
+    'A Redis master refuses writes with fewer healthy replicas than this, even if its monitor is dead. 0 disables the check.',
   ),
   ...ENGINE_KEYS,
   reboot_after: optional(

@@ -12,6 +12,7 @@ import type {
   ServerId,
 } from '../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from './diverged-writes.js';
+import type { Guard, Refusal } from './guard.js';
 import type { Job, JobControl, JobResult } from './jobs.js';
 import type { MemberChange, MemberStep } from './members.js';
 
@@ -67,6 +68,10 @@ export interface Engine<Settings = never> extends WatchedEngine {
   attach(server: ServerId): EngineServer;
   /** Sets how many healthy replicas a master needs, from its next unfence. Only for servers that enforce this. */
   requireReplicas?(minReplicas: number): void;
+  /** For an engine whose local server has an agent outside the monitor, which enforces the lease. */
+  readonly guard?: Guard | undefined;
+  /** For an engine without such an agent: how `quorate-fence` makes the local server refuse writes. */
+  readonly refusalOf?: (server: ServerId) => Refusal;
   /** Applies changed shared settings. The credentials and the host's own keys never change in a running engine. */
   reconfigure?(settings: Settings): void;
   /** Called at startup, and whenever the group state or the settings change. */
@@ -140,8 +145,6 @@ export interface ReplicationPolicy {
   readonly acknowledgements: number;
   /** This monitor lacks the lease, so its group state may be old. A master then keeps the replicas that it waits for. */
   readonly mayBeStale: boolean;
-  /** Null: half of the servers. */
-  readonly minHealthyReplicas: number | null;
   readonly leaseMs: number;
 }
 

@@ -5,6 +5,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
+import { AgentGuard } from './agent-link/client.js';
 import { agentSocket, type SharedSettings } from './agent-link/protocol.js';
 import type { PostgresGroup } from './host/keys.js';
 import type { CommitSettings } from './sql/prober.js';
@@ -24,6 +25,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     when_alone: postgres?.when_alone ?? 'wait',
   });
   let local: LocalServer | null = null;
+  const guard = home && new AgentGuard({ socket: agentSocket(home), timers });
   const identities = new IdentityCheck(caller);
   const attach = (server: ServerId): EngineServer => {
     const listeners = new Set<() => void>();
@@ -47,6 +49,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       clientCheck,
       agent,
       group: () => group,
+      isGuarded: () => guard?.isUsed === true,
       commits,
       shared: () => sharedPartOf(postgres),
       onConnectionLost,
@@ -55,6 +58,8 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
   };
   return {
     attach,
+    guard,
+    close: () => Promise.resolve(guard?.close()),
     cautions: async (change) => {
       if (home === undefined) return [];
       const { cautionsOf } = await import('./advice/cautions.js');

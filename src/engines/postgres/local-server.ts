@@ -42,6 +42,7 @@ export interface LocalServerOptions {
   readonly clientCheck: ClientCheck;
   readonly agent: AgentEndpoint;
   readonly group: () => GroupNote | null;
+  readonly isGuarded: () => boolean;
   readonly commits: () => CommitSettings;
   readonly shared: () => SharedSettings;
   readonly onConnectionLost: (listener: () => void) => void;
@@ -148,7 +149,8 @@ export class LocalServer implements EngineServer {
   }
 
   #sendUnfence(timeoutMs: number): Promise<ActionResult> {
-    return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, timeoutMs);
+    const { group, isGuarded } = this.#options;
+    return this.#act({ kind: 'unfence', highestTimeline: group()?.highestTimeline, isGuarded: isGuarded() }, timeoutMs);
   }
 
   follow(master: ServerId, { timeoutMs, mayDiscard = false, isSuccessor }: FollowOptions): Promise<ActionResult> {

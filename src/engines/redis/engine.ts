@@ -1,11 +1,13 @@
 // Creates the Redis engine for one group, with the state that its servers share.
 
+import type { ServerId } from '../../../sentinel/index.js';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { AuditPace } from '../contract/audit-pace.js';
 import type { Engine } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
+import { refusalOf } from './actions/refusal.js';
 import type { Profiles } from './audit/fit.js';
 import { openFileInspector } from './audit/next-start.js';
 import type { RedisAuth } from './connection/greeting.js';
@@ -47,9 +49,10 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
     isLed: () => hasGroupState && options.hasLeases === true,
     log,
   };
+  const processIds = new Map<ServerId, number>();
   return {
-    attach: (server) =>
-      createRedisServer({
+    attach: (server) => {
+      const attached = createRedisServer({
         server,
         profiles,
         routes,
@@ -67,7 +70,12 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         inspectInTurn: options.home?.shared?.('redis-inspections', createMutex),
         upkeep,
         hasLeases: options.hasLeases === true,
-      }),
+      });
+      attached.onProcess?.((processId) => void processIds.set(server, processId));
+      return attached;
+    },
+    refusalOf: (server) =>
+      refusalOf(options, server, { limits: limits.of(server), processId: processIds.get(server) ?? 0 }),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
     reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
     noteGroup: (group) => identities.noteGroup(group),

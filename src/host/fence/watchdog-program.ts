@@ -57,7 +57,7 @@ export class WatchdogProgram {
     const request = ['retain', ...servers.map((server) => listenerOf(server, self))].join(' ');
     const { result, detail } = outcomeOf(await openForRenewals().ask(request, STARTUP_REQUEST_MS));
     if (result === 'skipped' && servers.length > 0) {
-      log.warn({ reason: detail }, 'no watchdog: a master will keep accepting writes if this monitor dies');
+      log.info({ reason: detail }, 'no packet filter: a guard is the watchdog');
     }
     // Otherwise the first probe of an expired port would time out.
     if (result === 'done') await Promise.all(servers.map((server) => this.send({ kind: 'expire', server })));

@@ -1,15 +1,16 @@
 // Drives the watchdogs that stop a master whose monitor has died or hung: the packet filter (bin/quorate-block) drops
-// its traffic, and the device (bin/quorate-watchdog) resets the host. Both take the same commands, which come from
-// sentinel/fencing/guard.ts.
+// its traffic, a guard (guard-program.ts) fences it, and the device (bin/quorate-watchdog) resets the host. All take the
+// same commands, which come from sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import type { FenceOutcome } from './method.js';
+import { GuardProgram } from './guard-program.js';
+import { failed, type FenceOutcome } from './method.js';
 import { ADMISSION_MS, REQUEST_MS, type WatchdogProgram } from './watchdog-program.js';
 
 export interface WatchdogOptions {
-  /** Shared by all groups. */
-  readonly program: WatchdogProgram;
+  /** A `WatchdogProgram` is shared by all groups. */
+  readonly program: WatchdogProgram | GuardProgram;
   readonly timers: Timers;
   readonly log: Log;
 }
@@ -32,6 +33,7 @@ export class Watchdog {
 
   constructor(options: WatchdogOptions) {
     this.#options = options;
+    if (options.program instanceof GuardProgram) options.program.onLost = (reason) => this.#onLost(reason);
   }
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
@@ -42,6 +44,7 @@ export class Watchdog {
 
   /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
   end(command: WatchdogCommand | null): void {
+    if (this.#options.program instanceof GuardProgram) this.#options.program.onLost = null;
     this.follow(
       command === null || this.#options.program.device === undefined
         ? command
@@ -72,8 +75,9 @@ export class Watchdog {
     return this.#failure ?? (isArmed ? null : 'it has not confirmed the lease');
   }
 
-  /** Whether the kernel drops the traffic when the lease expires. False for a device, which would reset the host. */
+  /** Whether the kernel drops the traffic when the lease expires. False for a guard and for a device. */
   isFiltering(): boolean {
+    if (this.#options.program instanceof GuardProgram) return false;
     const isArmed = this.#failure === null && this.#expiresAtMs < Number.POSITIVE_INFINITY;
     return isArmed && this.#options.program.device === undefined;
   }
@@ -81,6 +85,12 @@ export class Watchdog {
   /** Empty if the watchdog works. */
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];
+    if (this.#options.program instanceof GuardProgram) {
+      const text =
+        `The guard of ${server} does not work (${this.#failure}), so it cannot stop this server if its monitor dies. ` +
+        'See docs/concepts/watchdog.md#guard, or set watchdog: false for this group.';
+      return [{ word: null, text }];
+    }
     const text =
       this.#options.program.device === undefined
         ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
@@ -88,6 +98,15 @@ export class Watchdog {
         : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it cannot reset that host. ` +
           'Load its driver (softdog if there is no hardware) or stop the program that is using it, then restart quorated there.';
     return [{ word: null, text }];
+  }
+
+  /** A new guard knows no deadline, so the command is repeated at once. A request in flight fails by itself. */
+  #onLost(reason: string): void {
+    this.#expiresAtMs = Number.POSITIVE_INFINITY;
+    if (this.#sent === null || this.#sending !== null) return;
+    this.#record(this.#sent, failed(reason));
+    this.#repeatAtMs = Number.NEGATIVE_INFINITY;
+    this.follow(this.#wanted);
   }
 
   #due(): WatchdogCommand | null {

@@ -35,6 +35,7 @@ describe('a group with one host', () => {
       expect(readdirSync(site.dataDir(1)).toSorted()).to.deep.equal([
         'events.jsonl',
         'feature-level',
+        'fence.sock',
         'limits.json',
         'lock',
         'settings.json',

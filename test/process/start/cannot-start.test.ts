@@ -61,6 +61,7 @@ describe('quorated that cannot start', () => {
     const monitor = await site.startMonitor(1);
     await waitFor('a state file', () => existsSync(stateFile()));
     await monitor.stop(3000);
+    await waitFor('the exit of the guard', () => !existsSync(join(site.dataDir(1), 'fence.sock')));
     return readFileSync(stateFile(), 'utf8');
   };
   // One case for each exit code. The other kinds of damage are in test/unit/store/store.test.ts.

@@ -5,9 +5,11 @@ import { connect, type Socket } from 'node:net';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyRequest, CopyResult, CopySink } from '../../contract/diverged-writes.js';
+import type { Guard } from '../../contract/guard.js';
 import { linesOf, onEachLine } from '../../../platform/lines.js';
 import { readJobResult, type JobControl, type JobResult } from '../../contract/jobs.js';
-import { responseSchema, hostNowMs, type AgentResponse, type AgentCommand } from './protocol.js';
+import { hostNowMs } from '../../../platform/processes/uptime.js';
+import { responseSchema, type AgentResponse, type AgentCommand } from './protocol.js';
 
 export interface AgentEndpoint {
   readonly socket: string;
@@ -30,15 +32,46 @@ export function sendCommand(
   return link.send(command, timeoutMs).finally(() => link.close());
 }
 
+const GUARD_TIMEOUT_MS = 2000;
+
+/** The agent as the guard of its server. The connection stays open, so that its exit is noticed at once. */
+export class AgentGuard implements Guard {
+  /** False in a group without a watchdog, where a deadline of a previous run must not prevent an unfence. */
+  isUsed = false;
+  readonly #link: AgentLink;
+  /** Null unless the agent has confirmed the latest command. */
+  #onLost: ((reason: string) => void) | null = null;
+
+  constructor(agent: AgentEndpoint) {
+    this.#link = new AgentLink(agent, () => this.#onLost?.('quorate-postgres has exited'));
+  }
+
+  async arm(...[deadline, onLost]: Parameters<Guard['arm']>): Promise<string | null> {
+    this.#onLost = null;
+    this.isUsed ||= deadline !== null;
+    const response = await this.#link.send({ kind: 'guard', deadline }, GUARD_TIMEOUT_MS);
+    if (response.kind !== 'done') return 'reason' in response ? response.reason : 'unexpected response';
+    this.#onLost = onLost;
+    return null;
+  }
+
+  close(): void {
+    this.#link.close();
+  }
+}
+
 /** A persistent connection to the agent, which reconnects on demand. */
 export class AgentLink {
   readonly #agent: AgentEndpoint;
+  readonly #onClose: (() => void) | undefined;
   #socket: Socket | null = null;
   #isClosed = false;
   #onResponse: (response: AgentResponse | NoResponse) => void = () => undefined;
 
-  constructor(agent: AgentEndpoint) {
+  /** `onClose` is called when a connection ends by itself. */
+  constructor(agent: AgentEndpoint, onClose?: () => void) {
     this.#agent = agent;
+    this.#onClose = onClose;
   }
 
   /** One command at a time. Any but the first may be delivered twice. Never rejects. */
@@ -64,6 +97,7 @@ export class AgentLink {
     const deliver = (response: AgentResponse | NoResponse): void =>
       socket === this.#socket ? this.#onResponse(response) : undefined;
     onEachLine(socket, (line) => deliver(parseResponse(line)));
+    socket.once('close', () => socket === this.#socket && !this.#isClosed && this.#onClose?.());
     return socket.on('error', (error) => deliver(noResponse(error))).on('close', () => deliver(GONE));
   }
 }

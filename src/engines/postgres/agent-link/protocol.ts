@@ -5,17 +5,13 @@ import * as z from 'zod/mini';
 import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
+import { deadlineSchema } from '../../contract/guard.js';
 import { JOB_RESPONSES, jobSchema } from '../../contract/jobs.js';
 import { SHARED_SETTINGS } from '../host/keys.js';
 
 /** Only the monitor and root have access to this directory. */
 export function agentSocket({ directory, group }: Pick<Home, 'directory' | 'group'>): string {
   return join(directory, `postgres-${group}.sock`);
-}
-
-/** A monotonic clock shared by all processes on a host. */
-export function hostNowMs(): number {
-  return Number(process.hrtime.bigint() / 1000n) / 1000;
 }
 
 const address = z.string().check(z.refine((id) => readAddress(id) !== null));
@@ -31,7 +27,6 @@ const group = z.object({
     z.object({
       acknowledgements: z.uint32(),
       mayBeStale: z.boolean(),
-      minHealthyReplicas: z.nullable(z.uint32()),
       leaseMs: z.number(),
     }),
   ),
@@ -45,9 +40,10 @@ export type SharedSettings = z.output<typeof shared>;
 const commandSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group), commits, shared: z.optional(shared) }),
   z.object({ kind: z.literal('promote'), commits }),
+  z.object({ kind: z.literal('guard'), deadline: z.nullable(deadlineSchema) }),
   z.object({ kind: z.enum(['ended', 'fence', 'dismiss', 'resume', 'suspend', 'wake', 'kill']) }),
   z.object({ kind: z.literal('demote-suspended'), isBlocked: z.boolean() }),
-  z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
+  z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()), isGuarded: z.optional(z.boolean()) }),
   z.object({
     kind: z.literal('follow'),
     master: server,

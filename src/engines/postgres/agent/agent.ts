@@ -1,4 +1,4 @@
-// The agent for one group's local server: executes the monitor's commands, and runs the watchdog and the reconciler.
+// The agent for one group's local server: executes the monitor's commands, enforces its lease, and maintains it.
 
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
@@ -16,6 +16,7 @@ import { Archiving } from './maintenance/archiving.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
+import { LeaseGuard } from './lease-guard.js';
 import { ServerParameters } from './maintenance/parameters.js';
 import type { Upstream } from './passfile.js';
 import { isAdopted } from './rejoin/copy-data.js';
@@ -32,7 +33,7 @@ import { noteWaiting, syncNamesNow } from './maintenance/standbys.js';
 import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {
-  readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'> & { readonly name: string };
+  readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'lease'> & { readonly name: string };
   /** The members that root's file lists now. */
   readonly listed: () => Listed;
 }
@@ -47,9 +48,13 @@ const EXIT_MS = 20;
 /** The commands that stop writes. They are executed however late they arrive. */
 const FENCES: ReadonlySet<AgentCommand['kind']> = new Set(['fence', 'suspend', 'kill']);
 
+/** For the fences that the agent starts by itself. */
+const OWN_CALL: Call = { leftMs: () => 0, signal: AbortSignal.abort(), send: () => Promise.resolve() };
+
 export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
+  readonly #guard: LeaseGuard;
   readonly #reconciler: Reconciler;
   readonly #parameters: ServerParameters;
   readonly #groupName: string;
@@ -114,7 +119,6 @@ export class Agent {
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit,
-      minStandbys: () => (group().policy ?? config).minHealthyReplicas,
     });
     this.#context = context;
     this.#watchdog = watchdog;
@@ -126,6 +130,12 @@ export class Agent {
     });
     this.#parameters = new ServerParameters(context);
     this.#groupName = config.name;
+    this.#guard = new LeaseGuard({
+      site,
+      log,
+      fence: () => this.#execute({ kind: 'fence' }, OWN_CALL),
+      suspend: async () => isAdopted(site) && this.#act({ kind: 'suspend' }, OWN_CALL),
+    });
     this.#startLoops();
   }
 
@@ -172,6 +182,7 @@ export class Agent {
   /** Leaves the server running. */
   close(): void {
     this.#isClosed = true;
+    this.#guard.close();
     this.#context.rejoin.close();
     this.#context.sessions.close();
   }
@@ -183,6 +194,7 @@ export class Agent {
     if ('shared' in command) Object.assign(site.settings, command.shared);
     if (command.kind === 'job') return { kind: 'finished', result: await this.#runJob(command, call) };
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
+    if (command.kind === 'guard') return this.#guard.arm(command.deadline);
     if (command.kind === 'ended') return this.#confirmExit();
     if (command.kind === 'release') return this.#release(command.mayUnfence, call);
     if ('master' in command) requireTrusted(command.master, site.server, this.#listed());
@@ -217,6 +229,7 @@ export class Agent {
       case 'dismiss':
         return writes.fencedMs() === null ? hbaFence.dismiss(() => 'true') : undefined;
       case 'unfence':
+        if (command.isGuarded === true) this.#guard.requireLease();
         return this.#unfence(call, command.highestTimeline);
       case 'hold':
         return writes.hold(command.forMs, call.leftMs);

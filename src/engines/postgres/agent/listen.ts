@@ -1,9 +1,9 @@
 // The agent's end of the command socket.
 
-import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../../../platform/lines.js';
-import { hostNowMs, requestSchema, type AgentResponse } from '../agent-link/protocol.js';
+import { hostNowMs } from '../../../platform/processes/uptime.js';
+import { requestSchema, type AgentResponse } from '../agent-link/protocol.js';
 import type { Agent } from './agent.js';
 
 const MAX_CONNECTIONS = 200;
@@ -39,14 +39,4 @@ async function respond(agent: Agent, { socket, signal }: Connection, line: strin
     );
   const leftMs = (): number => (signal.aborted ? 0 : Math.max(0, request.untilMs - hostNowMs()));
   await send(await agent.handle(request, { leftMs, signal, send }));
-}
-
-export async function isSocketInUse(path: string): Promise<boolean> {
-  const socket = connect(path);
-  return once(socket, 'connect')
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
 }

@@ -116,7 +116,7 @@ export type PostgresGroup = EngineSettings<typeof POSTGRES_KEYS>;
 
 export type PostgresSettings = z.output<typeof postgres>;
 
-/** The agent fences a master that has no monitor when too few standbys have replied for this long. */
+/** A master waits at least this long for a silent standby before it does without it. */
 export const STANDBY_SILENCE_MS = 5000;
 
 export function isPostgresGroup<T extends EngineSettings & { readonly engine: string }>(

@@ -1,9 +1,7 @@
-// The agent's fast loop: restarts a crashed server, verifies the fence, publishes status flags, and fences a master
-// that has lost its monitor and standbys.
+// The agent's fast loop: restarts a crashed server, verifies the fence, and publishes status flags.
 
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
-import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { agentName, followedBy, hasReplayedLocalWal, type AgentFlag, type Facts } from '../../sql/facts.js';
 import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/timers.js';
@@ -20,13 +18,11 @@ export interface WatchdogOptions extends AgentContext {
   readonly isGroupKnown: () => boolean;
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
-  /** `min_healthy_replicas`; null for the default. */
-  readonly minStandbys: () => number | null;
 }
 
 /** A monitor polls at least every two seconds. */
 const MONITOR_SILENCE_MS = 3000;
-/** Timeout for querying the server, and for fencing it without a monitor. */
+/** Timeout for querying the server. */
 const QUERY_TIMEOUT_MS = 400;
 /** A primary that stays fenced this long is restarted as a standby, so that clients can read again. */
 const FENCED_MS = 10_000;
@@ -73,7 +69,6 @@ export class Watchdog {
         work: this.#poll(),
         onTimeout: () => undefined,
       });
-    await this.#guard();
   }
 
   /** Publishes the status flags to all monitors, through the session's `application_name`. */
@@ -153,25 +148,5 @@ export class Watchdog {
     const fencedMs = writes.fencedMs();
     const isReplaced = (group().master ?? site.server) !== site.server;
     if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
-  }
-
-  /** A master that has lost both its monitor and its standbys may have been replaced. */
-  async #guard(): Promise<void> {
-    const { site, log, postmaster, writes, group, minStandbys } = this.#options;
-    const { servers } = group();
-    const nowMs = site.timers.nowMs();
-    const min = minStandbys() ?? Math.floor(servers.length / 2);
-    if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, min) < STANDBY_SILENCE_MS) return;
-    if (this.facts !== null && !writes.isPrimary(this.facts)) return;
-    if (writes.fencedMs() !== null || writes.flags().includes('as-found') || postmaster.running()?.status !== 'ready')
-      return;
-    const work = writes.fence().then(
-      () => true,
-      () => false,
-    );
-    const isFenced = await within({ timers: site.timers, timeoutMs: QUERY_TIMEOUT_MS, work, onTimeout: () => false });
-    if (this.facts === null) return;
-    log.warn({ server: site.server, isKilled: !isFenced }, 'master has no monitor and too few standbys: fencing it');
-    if (!isFenced) await postmaster.kill();
   }
 }

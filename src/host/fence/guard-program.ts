@@ -1,0 +1,29 @@
+// Translates the watchdog commands of one group for its guard: `quorate-fence`, or the agent of its engine.
+
+import type { ServerId, WatchdogCommand } from '../../../sentinel/index.js';
+import { deadlineOf, type Guard } from '../../engines/contract/guard.js';
+import type { Timers } from '../../platform/timers.js';
+import { done, failed, type FenceOutcome } from './method.js';
+
+export class GuardProgram {
+  /** A guard resets no host. */
+  readonly device = undefined;
+  /** Called when the guard has exited, and its deadline is no longer enforced. */
+  onLost: ((reason: string) => void) | null = null;
+  readonly #guardOf: (server: ServerId) => Guard;
+  readonly #timers: Timers;
+
+  constructor(guardOf: (server: ServerId) => Guard, timers: Timers) {
+    this.#guardOf = guardOf;
+    this.#timers = timers;
+  }
+
+  /** Never rejects. Wait for one command before the next. */
+  async send(command: WatchdogCommand): Promise<FenceOutcome> {
+    // The deadline of a previous run stays in force, and a guard keeps no monitor out.
+    if (command.kind === 'expire') return done('');
+    const deadline = command.kind === 'renew' ? deadlineOf(command.untilMs, this.#timers) : null;
+    const failure = await this.#guardOf(command.server).arm(deadline, (reason) => this.onLost?.(reason));
+    return failure === null ? done('') : failed(failure);
+  }
+}
