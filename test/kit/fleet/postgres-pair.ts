@@ -39,7 +39,7 @@ export class PostgresPair {
     const outcomes: string[] = [];
     const control = new AbortController();
     const servers = [{ host: this.#fleet.address(1), port: POSTGRES_PORT }];
-    const plan = { servers, key: 'writer', everyMs: 20, timeoutMs: null, isHostile: false, timers };
+    const plan = { servers, key: `writer-${Date.now()}`, everyMs: 20, timeoutMs: null, isHostile: false, timers };
     const writing = writeRows({ ...plan, onRow: ({ outcome }) => outcomes.push(outcome) }, control.signal);
     try {
       await waitFor('a first write', () => outcomes.length > 0);
