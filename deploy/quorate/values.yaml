@@ -48,7 +48,7 @@ monitor:
   notifications: []
   # What Sentinel clients are given: addresses or names. Default: names with TLS, otherwise addresses.
   announce: ''
-  # Lets the kernel stop a master whose monitor is dead or hung. The namespace must allow privileged pods.
+  # Makes the packet filter the watchdog, in place of the guard. The namespace must allow privileged pods.
   watchdog: false
   # A Secret of your own whose key `secret` has at least 16 random characters. Default: generated once.
   existingSecret: ''
@@ -58,6 +58,12 @@ monitor:
     requests: { cpu: 20m, memory: 96Mi }
   # For extraVolumes, such as a directory for backups or the password of a receiver.
   extraVolumeMounts: []
+
+# The container that stops the writes of a master whose monitor is dead or hung. It has the monitor's image.
+guard:
+  # Set no CPU limit: a throttled guard may be late.
+  resources:
+    requests: { cpu: 10m, memory: 32Mi }
 
 # Every pod needs a volume, because a monitor must not forget its votes.
 persistence:

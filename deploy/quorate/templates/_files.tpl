@@ -35,7 +35,6 @@ groups:
     {{- if .Values.tls.enabled }}
     tls: { ca_file: /tls/ca.crt }
     {{- end }}
-    watchdog: {{ $monitor.watchdog }}
     scratch_server: [/run/quorate/scratch/loader, --library-path, /run/quorate/scratch, /run/quorate/scratch/{{ .Values.flavor }}-server]
     {{- range $key, $value := $monitor.settings }}
     {{ $key }}: {{ toJson $value }}

@@ -52,7 +52,7 @@ spec:
     spec:
       serviceAccountName: {{ $name | quote }}
       enableServiceLinks: false
-      # Lets the monitor kill a hung server.
+      # Lets the monitor kill a hung server, and the guard suspend one.
       shareProcessNamespace: true
       securityContext: {{ toJson .Values.podSecurityContext }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -96,7 +96,18 @@ spec:
             - { name: config, mountPath: /etc/quorate }
             - { name: data, mountPath: /data }
             - { name: run, mountPath: /run/quorate }
-        # A sidecar starts before the server, and stops after it.
+        # A sidecar starts before the server, and stops after it. This one stops the writes of a master whose monitor is
+        # dead or hung, so it must not share the monitor's container.
+        - name: guard
+          restartPolicy: Always
+          image: {{ .Values.monitor.image | quote }}
+          imagePullPolicy: {{ .Values.imagePullPolicy }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          {{- include "quorate.restricted" . | nindent 10 }}
+          command: [quorate-fence, /run/quorate/fence.sock]
+          resources: {{ toJson .Values.guard.resources }}
+          volumeMounts:
+            - { name: run, mountPath: /run/quorate }
         - name: monitor
           restartPolicy: Always
           image: {{ .Values.monitor.image | quote }}
@@ -116,6 +127,8 @@ spec:
           command: [sh, -ec]
           {{- end }}
           args: ['exec 9>> /data/monitor.lock; flock 9; exec quorated --config /etc/quorate/quorate.yaml']
+          env:
+            - { name: QUORATE_FENCE_SOCKET, value: /run/quorate/fence.sock }
           # For commands that write a file, such as ts report.
           workingDir: /tmp
           ports:
@@ -149,7 +162,13 @@ spec:
         - name: server
           {{- include "quorate.serverContainer" . | nindent 10 }}
           command: [sh, -ec]
-          args: ['exec 9>> /data/server.lock; flock 9; rm -f /run/quorate/stopping; exec {{ .Values.flavor }}-server /data/server.conf']
+          # The options override the file, which the server rewrites. It starts fenced, and withholds full syncs.
+          args:
+            - >-
+              exec 9>> /data/server.lock; flock 9; rm -f /run/quorate/stopping;
+              exec {{ .Values.flavor }}-server /data/server.conf
+              --min-replicas-to-write 1000000 --min-replicas-max-lag 10
+              --repl-diskless-sync yes --repl-diskless-sync-delay 2147483647
           env: {{ include "quorate.cliEnv" . }}
           ports:
             - { name: redis, containerPort: 6379 }

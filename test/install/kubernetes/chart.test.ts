@@ -55,7 +55,7 @@ describe('the Helm chart', () => {
       readReferencedFile,
     });
     expect(config.peers).to.deep.equal(['cache-0:26379', 'cache-1:26379', 'cache-2:26379']);
-    expect(config.groups[0]).to.include({ name: 'mymaster', downAfterMs: 3000 });
+    expect(config.groups[0]).to.include({ name: 'mymaster', downAfterMs: 3000, hasWatchdog: true });
     expect(config.kubernetes).to.include({ domain: 'cache-headless.shop.svc.cluster.local', announce: 'addresses' });
   });
 
@@ -64,6 +64,12 @@ describe('the Helm chart', () => {
     const lines = (await fileOf('server.conf', ...values.map((each) => `server.config.${each}`))).split('\n');
     expect(lines).to.include.members(['maxmemory 4000000000', 'appendonly no', 'save ""', 'user a on', 'user b off']);
     expect(lines).to.include.members(readText('conf/redis-managed.conf').match(/^\w.*/gm) ?? expect.fail());
+  });
+
+  it('starts the server fenced and withholding full syncs, whatever its file says', async () => {
+    const line = await render('StatefulSet', ['spec', 'template', 'spec', 'containers', '0', 'args', '0']);
+    expect(line).to.match(/^[^\n]*server\.conf --min-replicas-to-write 1000000 --min-replicas-max-lag 10 /);
+    expect(line).to.match(/ --repl-diskless-sync yes --repl-diskless-sync-delay 2147483647$/);
   });
 
   it('replaces the pods for a new setting or password, but not for a new size', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { FAULTS, MONITOR, processOf, SERVER } from '../../kit/kubernetes/faults.js';
+import { FAULTS, GUARD, MONITOR, processOf, SERVER } from '../../kit/kubernetes/faults.js';
 import { Release } from '../../kit/kubernetes/release.js';
 import { savedWrites } from '../../kit/lab/writes/saved-writes.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -46,6 +46,23 @@ describe('the chart with its default values, under faults', function () {
 
   it("survives the end of the master's monitor", () =>
     survive(release, async (set, { master }) => run(`kill -KILL ${await processOf(set, master, MONITOR)}`)));
+
+  it("keeps the guard when the monitor's container dies, and lets it stop a master whose monitor hangs", async () => {
+    await survive(release, async (set, { master }) => {
+      const guard = await processOf(set, master, GUARD);
+      await run(`kill -KILL ${await processOf(set, master, MONITOR)}`);
+      await cluster().until(`kubectl logs ${master.name} --container monitor --previous`);
+      expect(await processOf(set, master, GUARD)).to.equal(guard);
+    });
+    await survive(release, async (set, traffic) => {
+      const { master } = traffic;
+      const monitor = await processOf(set, master, MONITOR);
+      await run(`kill -STOP ${monitor}`);
+      await FAULTS.cut(set, traffic);
+      await run(`kill -CONT ${monitor} || true`);
+      await cluster().until(`kubectl logs ${master.name} --container guard | grep 'the server refuses writes'`);
+    });
+  });
 
   it('fences a master that is cut off, and saves the writes that only it has', async () => {
     const [volume, sinceUnixMs] = [await release.volumeOf(await release.settle()), Date.now()];

@@ -40,6 +40,7 @@ export function processOf({ cluster }: StatefulSet, { name }: Pod, pattern: stri
 }
 
 export const SERVER = 'redis-server .*:6379';
+export const GUARD = '/usr/lib/quorate/node .*quorate-fence';
 export const MONITOR = '/usr/lib/quorate/node .*quorated';
 
 function signalServer(signal: 'KILL' | 'STOP'): Fault {
