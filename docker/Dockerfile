@@ -17,7 +17,9 @@ COPY --from=build /tree/ /
 RUN groupadd --gid 999 quorate \
   && useradd --uid 999 --gid quorate --home-dir /var/lib/quorate --shell /usr/sbin/nologin quorate \
   && install -d -o quorate -g quorate -m 750 /var/lib/quorate /etc/quorate \
-  && ln -s ../lib/quorate/bin/ts ../lib/quorate/bin/quorate-container /usr/bin/
+  && ln -s ../lib/quorate/bin/ts ../lib/quorate/bin/quorate-container ../lib/quorate/bin/quorate-fence /usr/bin/
 USER quorate
+# A guard that the monitor started would die with its container, so another container must run quorate-fence.
+ENV QUORATE_FENCE_SOCKET=/etc/quorate/fence.sock
 EXPOSE 26379 8379
 CMD ["quorate-container"]

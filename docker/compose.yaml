@@ -6,9 +6,10 @@ x-image: &image
   build: { context: .., dockerfile: docker/Dockerfile }
 
 # Holds the namespaces and the directory that Redis and its monitor share, so that either can restart on its own.
+# It also runs the guard, which must outlive the monitor. The loop keeps the namespaces if the guard exits.
 x-host: &host
   <<: *image
-  command: sleep infinity
+  command: sh -c 'while :; do quorate-fence $$QUORATE_FENCE_SOCKET; sleep 0.2; done'
   init: true
   restart: always
 # Redis saves its password and its role in redis.conf. Until it has a password, it refuses remote clients.

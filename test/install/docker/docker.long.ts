@@ -84,6 +84,16 @@ describe('three hosts in containers, started as docker/README.md says', function
     expect(await settle()).to.match(/^10\.77\.0\.[67]$/);
   });
 
+  it('have a guard that outlives the container of the monitor, and fences the master', async () => {
+    const host = (await settle()).at(-1);
+    await engine.run('docker compose kill monitor-5 monitor-6 monitor-7');
+    const hasFenced = async () =>
+      (await engine.run(`docker compose logs host-${host} 2>&1`)).includes('refuses writes');
+    await eventually('the fence of the guard', hasFenced);
+    await engine.run('docker compose start monitor-5 monitor-6 monitor-7');
+    await settle();
+  });
+
   it('keep their cluster and its data when a monitor is killed or replaced, and when all are re-created', async () => {
     await engine.run('docker compose kill monitor-5; docker compose start monitor-5');
     await engine.run(REPLACE);
