@@ -12,6 +12,7 @@ import type { Readable, Writable } from 'node:stream';
 export type ProgramName =
   | 'quorate-backup'
   | 'quorate-block'
+  | 'quorate-gate'
   | 'quorate-guard'
   | 'quorate-hold'
   | 'quorate-process'

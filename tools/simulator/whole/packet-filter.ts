@@ -7,6 +7,12 @@ import type { Servers } from './servers.js';
 
 const REQUEST_MS = 1;
 
+/** A model server starts fenced, which is how the monitors see a real one that has started closed. */
+const NO_GATE: LineCoprocess = {
+  ask: () => Promise.resolve({ isAnswered: true, line: 'skipped the simulator has no sockets' }),
+  close: () => Promise.resolve(),
+};
+
 /** The programs of one monitor. Their effects outlast it, as those in the kernel do. Uptime is the virtual time. */
 export function openPrograms(owner: SimulatedProcess, servers: Servers): CoprocessPool {
   const filter: LineCoprocess = {
@@ -14,6 +20,7 @@ export function openPrograms(owner: SimulatedProcess, servers: Servers): Coproce
     close: () => Promise.resolve(),
   };
   return (name) => {
+    if (name === 'quorate-gate') return NO_GATE;
     if (name !== 'quorate-block') throw new Error(`the simulator has no model of ${name}`);
     return filter;
   };
