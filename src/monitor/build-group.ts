@@ -11,6 +11,7 @@ import { unallowedIn } from '../config/allowlist.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Engine, ReleaseResult, WatchedEngine } from '../engines/contract/engine.js';
 import { createFencer, type Fencer } from '../host/fence/fencer.js';
+import { Gate } from '../host/fence/gate.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
@@ -63,6 +64,9 @@ export class GroupBuilder {
   readonly #options: BuildGroupOptions;
   readonly #programs: CoprocessPool;
   readonly #portBlock: PortBlock;
+  readonly #gate: Gate;
+  /** Null until a group is built or released. */
+  #gateReady: Promise<void> | null = null;
   readonly #identities = new Map<ServerId, Identity>();
   readonly #shared = new Map<string, unknown>();
   readonly #lostStore: Promise<LostStore>;
@@ -76,6 +80,7 @@ export class GroupBuilder {
     this.#options = options;
     this.#programs = options.openPrograms();
     this.#portBlock = createPortBlock(() => this.#programs('quorate-block'), options.resolver.self);
+    this.#gate = new Gate({ ...options, open: () => this.#programs('quorate-gate'), self: options.resolver.self });
     this.#lostStore = openLostStore(options);
     this.#guards = new Guards(options);
   }
@@ -84,6 +89,7 @@ export class GroupBuilder {
   async build(config: MonitorConfig, group: GroupConfig): Promise<GroupDependencies | WatchedDependencies> {
     const { engineOf, log, timers, relayOf } = this.#options;
     const kind = engineOf(group.engine);
+    const gating = this.#gateOf(config, group);
     if (group.isWatched || kind.elects === 'servers')
       return { watched: this.#watchedEngine(config, group, { ...this.#caller(config), relay: relayOf(group.name) }) };
     const packetFilter = await (this.#packetFilter ??= this.#adoptFences(config));
@@ -108,6 +114,7 @@ export class GroupBuilder {
     const fencer = fencerOf(this.#options, group, {
       engine,
       portBlock: this.#portBlock,
+      gate: await gating,
       hasPacketFilter: packetFilter !== null,
       programs,
       watchdogs,
@@ -161,6 +168,7 @@ export class GroupBuilder {
       self: resolver.self,
     });
     const hasWatchdog = isFiltered && !isLoopback(resolver.localAddress() ?? '');
+    await (this.#gateReady ??= this.#adoptPorts(config));
     const result = await releaseServer({
       server,
       master,
@@ -170,7 +178,9 @@ export class GroupBuilder {
       disarmGuard: () => this.#guards.disarm(engine, [server]),
       open: async () => [
         ...(hasWatchdog ? [await filter.send({ kind: 'disarm', server })] : []),
-        ...(isFiltered ? [await this.#portBlock.clear(server, PROBE_TIMEOUT_MS)] : []),
+        ...(isFiltered
+          ? [await this.#portBlock.clear(server, PROBE_TIMEOUT_MS), await this.#gate.release(server)]
+          : []),
       ],
     });
     await engine.close?.();
@@ -220,6 +230,23 @@ export class GroupBuilder {
     return { clientName: `quorate-${name}`, timers, resolver, address, auditPace: this.#auditPace };
   }
 
+  /** Undefined if the group's local server does not start closed. An earlier group may have guarded its port. */
+  async #gateOf(config: MonitorConfig, group: GroupConfig): Promise<Gate | undefined> {
+    await (this.#gateReady ??= this.#adoptPorts(config));
+    if (startsClosed(group)) return this.#gate;
+    for (const server of group.servers) if (this.#gate.stateOf(server) !== null) await this.#gate.release(server);
+    return undefined;
+  }
+
+  /** A group that cannot run here, or is not released yet, keeps its port guarded: its master may have been replaced. */
+  async #adoptPorts({ address, groups }: MonitorConfig): Promise<void> {
+    if (isLoopback(this.#options.resolver.localAddress() ?? '')) return;
+    const running = new Set(groups.map(({ name }) => name));
+    const stalled = [...this.#options.members()].flatMap(([name, servers]) => (running.has(name) ? [] : servers));
+    const servers = [...groups.filter(startsClosed).flatMap((group) => group.servers), ...stalled.map(serverId)];
+    await this.#gate.retain(servers.filter((server) => splitAddress(server).host === address));
+  }
+
   /** Retains the port blocks and watchdogs that a previous run left for these groups, and removes all others. */
   async #adoptFences(config: MonitorConfig): Promise<WatchdogProgram | null> {
     const running = new Set(config.groups.map(({ name }) => name));
@@ -236,6 +263,10 @@ export class GroupBuilder {
     this.#options.log.debug({ ...left }, 'port block');
     return preparing;
   }
+}
+
+function startsClosed({ hasWatchdog, lease }: GroupConfig): boolean {
+  return hasWatchdog === true && lease !== null;
 }
 
 type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };
@@ -328,6 +359,7 @@ function ownMover(
 interface FenceDependencies {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
+  readonly gate: Gate | undefined;
   readonly hasPacketFilter: boolean;
   readonly programs: CoprocessPool;
   readonly watchdogs: readonly Watchdog[];
@@ -339,6 +371,7 @@ function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: 
     resolver: options.resolver,
     engine: dependencies.engine,
     portBlock: dependencies.portBlock,
+    gate: dependencies.gate,
     hasPacketFilter: dependencies.hasPacketFilter,
     nowUnixMs: options.nowUnixMs,
     uptimeAfter: options.uptimeAfter,

@@ -15,7 +15,7 @@ export interface ServerRelease {
   readonly admit: () => Promise<unknown>;
   /** Resolves with the reason if that fails. */
   readonly disarmGuard: () => Promise<string | null>;
-  /** Disarms the watchdog, and removes the port block. */
+  /** Disarms the watchdog, removes the port block, and stops guarding the port. */
   readonly open: () => Promise<readonly FenceOutcome[]>;
 }
 
@@ -24,7 +24,8 @@ const TIMEOUT_MS = 8000;
 export async function releaseServer(release: ServerRelease): Promise<ReleaseResult> {
   const { server, master, engine, probe, admit, disarmGuard, open } = release;
   await admit();
-  const refusal = whyNotReleased(server, master, await probe());
+  const probes = await probe();
+  const refusal = whyNotReleased(server, master, probes);
   if (refusal !== null) return { isDone: false, reason: `${server} ${refusal}` };
   // Nothing would undo a fence that the guard applied after the release.
   const obstacle = await disarmGuard();
@@ -32,8 +33,10 @@ export async function releaseServer(release: ServerRelease): Promise<ReleaseResu
   const attached = engine.attach(server);
   const result = await attached.release?.({ mayUnfence: server === master, timeoutMs: TIMEOUT_MS });
   await attached.close();
-  // The last master may serve even if its files remain to be repaired.
-  const outcomes = result?.isDone === false && server !== master ? [] : await open();
+  // The last master and the replicas may serve even if their files remain to be repaired.
+  const own = probes.get(server);
+  const mayServe = server === master || (own?.kind === 'answered' && own.role === 'replica');
+  const outcomes = result?.isDone === false && !mayServe ? [] : await open();
   const failure = outcomes.find((outcome) => outcome.result === 'failed');
   if (failure !== undefined)
     return { isDone: false, reason: `${server} may be blocked by nftables: ${failure.detail}` };

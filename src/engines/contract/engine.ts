@@ -162,6 +162,8 @@ export interface EngineServer extends WatchedServer {
   promote(options: PromoteOptions): Promise<ActionResult>;
   /** Makes the server refuse writes but not reads. Verified by its settings and, on a master, by a test write. */
   fence(options: FenceOptions): Promise<FenceResult>;
+  /** Makes a fenced master serve no full sync until it is unfenced, and verifies that. Only with `resyncsByItself`. */
+  withholdFullSyncs?(timeoutMs: number): Promise<ActionResult>;
   /** Aborts work that blocks a fence, provided nothing is lost. Returns whether it aborted any. */
   interrupt?(timeoutMs: number): Promise<boolean>;
   /** Stops replication on a removed server, which stays fenced. Absent if the master would not count it anyway. */

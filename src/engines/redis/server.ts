@@ -10,7 +10,7 @@ import { launcherFor } from '../../platform/processes/launcher.js';
 import type { CopyRequest } from '../contract/diverged-writes.js';
 import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
-import { dismiss, killScript, fence, unfence } from './actions/fence.js';
+import { dismiss, killScript, fence, unfence, withholdFullSyncs } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
@@ -79,6 +79,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       const result = await session.run({ kind: 'action', timeoutMs, mayBeLate: true, task, otherwise: notFenced });
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
+    withholdFullSyncs: (timeoutMs) => act(timeoutMs, withholdFullSyncs),
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { withholdsFullSyncs: true })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),

@@ -43,11 +43,16 @@ export class ActionQueue {
     return this.#running === null;
   }
 
+  /** Resolves when the running request has finished. Another may have begun by then. */
+  async settled(): Promise<void> {
+    await this.#running?.result;
+  }
+
   /** Drops the waiting request, and resolves when the running one has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#dropWaiting('the monitor is stopping');
-    await this.#running?.result;
+    await this.settled();
   }
 
   #run(entry: Entry): void {

@@ -11,6 +11,7 @@ import {
   type ServerReport,
 } from '../../../sentinel/index.js';
 import type { Engine, EngineServer, ServerProcess } from '../../engines/contract/engine.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
@@ -23,6 +24,8 @@ import type { PortBlock } from './port-block.js';
 import type { FenceAttempt } from './method.js';
 import type { Watchdog } from './watchdog.js';
 import { ActionQueue } from './action-queue.js';
+import { Admission } from './admission.js';
+import type { Gate } from './gate.js';
 
 export interface FencerOptions extends Resolving {
   readonly engine: Engine;
@@ -32,6 +35,8 @@ export interface FencerOptions extends Resolving {
   /** A deadline for `quorate-process`, in seconds since boot. */
   readonly uptimeAfter: (afterMs: number) => string;
   readonly portBlock: PortBlock;
+  /** Absent unless the local server starts closed. */
+  readonly gate?: Gate | undefined;
   /** Whether a port block keeps out every TCP client. False without nftables, and on loopback addresses. */
   readonly hasPacketFilter: boolean;
   readonly watchdogs?: readonly Watchdog[];
@@ -60,7 +65,7 @@ export interface Fencer {
   /** Waits for a running fence first. Fails unless the watchdog is armed, or the options say that it need not be. */
   unfence(server: ServerId, timeoutMs: number, options?: UnfenceOptions): Promise<ActionResult>;
   /**
-   * Adds local knowledge to a probe: a blocked server is fenced regardless of its settings. Removes the block once the
+   * Adds local knowledge to a probe: a blocked or closed server is fenced regardless of its settings. Opens it once the
    * server itself refuses writes, so that the other monitors can see it again.
    */
   completeProbe(server: ServerId, result: ProbeResult): ProbeResult;
@@ -118,10 +123,11 @@ export function createFencer(options: FencerOptions): Fencer {
         ? unknown(server)
         : requestUnfence(options, found, { ...given, timeoutMs, ...required });
     },
-    completeProbe: (server, result) => {
+    completeProbe: (server, probed) => {
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
-      if (found === undefined) return result;
+      if (found === undefined) return probed;
+      const result = found.admission?.completeProbe(probed) ?? probed;
       maybeRenewBlock(options, found);
       maybeDemote(options, found, result);
       if (result.kind !== 'answered') return result;
@@ -143,6 +149,8 @@ interface ServerFence {
   readonly engineServer: EngineServer;
   readonly escalation: EscalationOptions;
   readonly queue: ActionQueue;
+  /** Null unless the server starts closed. */
+  readonly admission: Admission | null;
   /** Ends the periodic renewal of the block; null if the server is known to be unblocked. */
   cancelRenewal: Cancel | null;
   /** When a fence last killed the server; null if none has. */
@@ -165,15 +173,22 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
     serverProcess: engineServer.process ?? singleProcessOf(options, engineServer),
     mayAskAgain: () => mayWait(options),
   };
+  const queue = new ActionQueue();
   return {
     engineServer,
     escalation,
-    queue: new ActionQueue(),
+    queue,
+    admission: admissionOf(options, engineServer, queue),
     cancelRenewal: null,
     killedAtUnixMs: null,
     demoteAtMs: null,
     confirmations: 0,
   };
+}
+
+function admissionOf({ gate, resolver, timers, log }: FencerOptions, engineServer: EngineServer, queue: ActionQueue) {
+  const isLocal = splitAddress(engineServer.server).host === resolver?.self.address;
+  return gate !== undefined && isLocal ? new Admission({ gate, engineServer, queue, timers, log }) : null;
 }
 
 function singleProcessOf(
@@ -212,6 +227,7 @@ function requestFence(options: FencerOptions, fence: ServerFence, request: Fence
   const { askMs, timeoutMs, keepsClients = false, lastResort = 'none' } = request;
   const untilMs = timers.nowMs() + timeoutMs;
   const saveTimeoutMs = SAVE_FRACTION * timeoutMs;
+  fence.admission?.guard();
   // A server that has confirmed an earlier fence since this request accepts no writes, so there is no hurry.
   const mayAskAgain = async () => fence.confirmations > confirmations || escalation.mayAskAgain();
   return queue.submit({
@@ -231,7 +247,13 @@ function requestFence(options: FencerOptions, fence: ServerFence, request: Fence
 }
 
 function requestUnfence(options: FencerOptions, fence: ServerFence, request: UnfenceRequest) {
-  const start = (isWanted: () => boolean) => unfence(options, fence, request, isWanted);
+  fence.admission?.guard();
+  const open = fence.admission?.prepareOpening();
+  const start = async (isWanted: () => boolean): Promise<ActionResult> => {
+    const result = await unfence(options, fence, request, isWanted);
+    const opened = result.isDone && isWanted() ? await open?.() : undefined;
+    return opened?.isDone === false ? opened : result;
+  };
   // A running unfence does not satisfy a request for a different number of replicas.
   const name = `unfence with ${request.minReplicas} replicas, ${request.waived} waived`;
   return fence.queue.submit({ name, isCancellable: true, start, deadline: null });

@@ -8,7 +8,7 @@ import { transact, type Command } from '../connection/transaction.js';
 import { ALLOW_FULL_SYNC, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
-import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
+import { isForbidding, refusalText, settingOf, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer, SessionOptions } from '../session/session.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
 import type { RedisLink } from '../connection/link.js';
@@ -47,6 +47,17 @@ export async function unfence(peer: RedisPeer, limits: WriteLimits, isWanted?: (
     now.min_replicas_max_lag === limits.min_replicas_max_lag;
   if (!isSet) return { isDone: false, reason: 'accepted CONFIG SET but reports different limits' };
   return { isDone: true, position: report.position };
+}
+
+/** The delay applies only to diskless replication. */
+export async function withholdFullSyncs({ link }: RedisPeer): Promise<ActionResult> {
+  const [reply, diskless] = await Promise.all([
+    link.call(...WITHHOLD_FULL_SYNC),
+    link.call('CONFIG', 'GET', 'repl-diskless-sync'),
+  ]);
+  if (reply.kind === 'error') return { isDone: false, reason: refusalText('CONFIG SET', reply) };
+  if (settingOf(diskless) === 'yes') return { isDone: true, position: null };
+  return { isDone: false, reason: 'would serve full syncs, because repl-diskless-sync is off' };
 }
 
 /** A group's first master was never promoted, so its redis.conf does not yet withhold full syncs after a restart. */
