@@ -24,4 +24,5 @@ mount --move cgroup /sys/fs/cgroup
 # An NFS server opens files by their handles, which an overlay does not provide. So /srv/volume is a plain directory.
 # MongoDB locks its keys in memory.
 exec systemd-nspawn --quiet --boot --register=no --keep-unit --resolv-conf=off --capability=CAP_NET_ADMIN,CAP_NET_RAW \
-  --system-call-filter=@memlock --directory=root --bind="$PWD/../mnt:/mnt" --bind="$PWD/volume:/srv/volume" --system-call-filter=open_by_handle_at
+  --system-call-filter=@memlock --directory=root --bind="$PWD/../mnt:/mnt" --bind="$PWD/volume:/srv/volume" \
+  --system-call-filter=open_by_handle_at --system-call-filter=pidfd_getfd

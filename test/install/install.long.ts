@@ -77,7 +77,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
 
   it('give their services no more privileges than the guide says', async () => {
     const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(9);
+    expect(units).to.have.length(11);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);
@@ -361,19 +361,17 @@ describe('three stock Debian hosts, installed as the guides say', () => {
     const lost = '/var/lib/quorate/lost-and-found/telemetry/saved';
     await host.run(`mkdir -p ${lost}`);
     const removal = await host.run('apt-get remove -y quorate');
-    expect(removal).to.include('quorate remove host').and.include('quorate release').and.not.include('nft delete');
+    expect(removal)
+      .to.include('quorate remove host')
+      .and.include('quorate release')
+      .and.not.include('still be a master');
     expect(await other.run('ts show server --group telemetry || true')).to.match(
       new RegExp(`^(?!${host.address})\\S+ +master `, 'm'),
     );
     expect(await host.run("systemctl list-units --no-legend --state=active,failed 'quorate*'")).to.equal('');
-    await host.run(
-      'test -e /etc/quorate/quorate.yaml; test -e /var/lib/quorate/state.json; nft list tables | grep quorate',
-    );
-    // An autoremove can take nft away before the purge.
-    expect(await host.run('mv /usr/sbin/nft . && apt-get purge -y quorate')).to.include(
-      'still includes /etc/quorate/redis-managed.conf',
-    );
-    expect(await host.run('./nft list tables')).to.equal('');
+    await host.run('test -e /etc/quorate/quorate.yaml; test -e /var/lib/quorate/state.json');
+    expect(await host.run('nft list tables')).to.equal('');
+    expect(await host.run('apt-get purge -y quorate')).to.include('still includes /etc/quorate/redis-managed.conf');
     const gone = '/usr/lib/quorate /usr/bin/ts /etc/quorate/{quorate.yaml,secret,ca.key} /var/lib/quorate/state.json';
     await host.run(`for path in ${gone}; do test ! -e $path -a ! -L $path; done; test -d ${lost}`);
     await host.run('systemctl restart redis-server');

@@ -18,12 +18,12 @@ esac`,
   triggered) link_ts ;;
 esac`,
   prerm: `case "$1" in
-  remove) stop_services; unlink_ts ;;
+  remove) stop_services; open_ports; unlink_ts ;;
 esac`,
   postrm: `case "$1" in
   # The new files are unpacked, and dpkg is about to delete the old modules, which the services load on demand.
   upgrade) restart_services ;;
-  remove) reload_units; warn_of_blocked_ports ;;
+  remove) reload_units ;;
   purge) purge ;;
 esac`,
 };

@@ -118,43 +118,29 @@ END
   # The switchover needs the agents and the helpers, so they stop last.
   systemctl stop quorate-shutdown.service quorated.service || true
   systemctl stop quorate-postgres.service 'quorate-command@*.service' 'quorate-*.socket' quorate-members.service || true
+  systemctl stop 'quorate-block@*.service' 'quorate-gate@*.service' quorate-close.service || true
   systemctl reset-failed 'quorate*' || true
 }
 
-is_blocking() { nft "list $1" 2> /dev/null | grep -q 'elements ='; }
-
-# A master that could not be switched over stays blocked, because another server may replace it.
-warn_of_blocked_ports() {
-  for ports in 'table inet quorate' 'set inet quorate_watchdog armed'; do
-    if is_blocking "$ports"; then
-      cat >&2 << END
-warning: Quorate's nftables rules block a server on this host, or will when its lease expires.
-  If no other server has become master, open the port:  nft delete table inet $(echo "$ports" | cut -d' ' -f3)
+# Nothing else would open them once the package is gone.
+open_ports() {
+  if nft list set inet quorate_watchdog armed 2> /dev/null | grep -q 'elements =' ||
+    nft list table inet quorate 2> /dev/null | grep -q 'elements ='; then
+    cat >&2 << END
+warning: a server on this host may still be a master, and Quorate no longer blocks its port.
+  If another server has become master, or may do so, stop this one now.
 END
-    fi
-  done
-}
-
-# Sends NFT_MSG_DELTABLE over netlink, because by the time of a purge nft may have been removed as unused.
-delete_table() {
-  perl -e '
-    sub message { pack("LSSLL a*", 16 + length $_[1], $_[0], 1, 0, 0, $_[1]) }
-    my ($batch, $name) = (pack("CCn", 0, 0, 10), "$ARGV[0]\0");
-    my $delete = message(10 << 8 | 2, pack("CCn SS a* x!4", 1, 0, 0, 4 + length $name, 1, $name));
-    socket(my $kernel, 16, 3, 12) or exit;
-    send($kernel, message(16, $batch) . $delete . message(17, $batch), 0);' "$1" || true
+  fi
+  $LIB/bin/quorate-open > /dev/null || true
 }
 
 # Removes what makes this host a member. Saved writes, passwords, backups and files that a server's configuration
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
-  is_blocking 'table inet quorate' || delete_table quorate
-  is_blocking 'set inet quorate_watchdog armed' || delete_table quorate_watchdog
-  warn_of_blocked_ports
   rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
-  rm -rf $CACHE /run/quorate-rights /run/quorate-members
+  rm -rf $CACHE /run/quorate-rights /run/quorate-members /var/lib/quorate-gate /var/lib/private/quorate-gate
   rmdir $STATE/lost-and-found/* $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*} 2> /dev/null || true
   for directory in /etc/quorate $STATE; do
     if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi

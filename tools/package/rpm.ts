@@ -9,7 +9,7 @@ import { DOCS, HOME, maintainerScript, programNames, writeFile, writeTree, type 
 const SCRIPTS = {
   '%pre': 'require_level',
   '%post': 'configure',
-  '%preun': 'if [ "$1" = 0 ]; then stop_services; unlink_ts; fi',
+  '%preun': 'if [ "$1" = 0 ]; then stop_services; open_ports; unlink_ts; fi',
   '%postun': 'if [ "$1" = 0 ]; then reload_units; purge; fi',
   '%triggerin -- moreutils': 'link_ts',
   '%triggerpostun -- moreutils': 'link_ts',
@@ -54,7 +54,8 @@ ${scripts.join('\n')}
 %defattr(-,root,root,-)
 /usr/bin/*
 /${HOME}
-/usr/lib/systemd/system/*
+/usr/lib/systemd/system/quorate*
+/usr/lib/systemd/system/multi-user.target.wants/*
 /usr/lib/sysusers.d/*
 /usr/share/bash-completion/completions/*
 /${DOCS}

@@ -48,6 +48,7 @@ export function writeTree(tree: string, { node, version }: Build): void {
   for (const name of ['quorate', 'quorated']) link(`usr/bin/${name}`, `../lib/quorate/bin/${name}`);
 
   copy(join(ROOT, 'conf/systemd'), join(tree, 'usr/lib/systemd/system'));
+  link('usr/lib/systemd/system/multi-user.target.wants/quorate-close.service', '../quorate-close.service');
   write('usr/lib/sysusers.d/quorate.conf', 'u quorate - "Quorate monitor" /var/lib/quorate\n');
 
   write('usr/share/man/man1/quorate.1.gz', compress(commandManual(version)));

@@ -1,0 +1,108 @@
+import { expect } from 'chai';
+import { waitFor } from '../kit/wait-for.js';
+import type { DebianHost } from './debian-host.js';
+import { InstallSite, POSTGRES_PACKAGES } from './site.js';
+
+const HOOK_TIMEOUT_MS = 900_000;
+const DATA = '/var/lib/postgresql/15/main';
+
+/** `stock` undoes what makes the server start fenced. `isWritable` is for the local server. */
+const ENGINES = [
+  {
+    name: 'redis-server',
+    unit: 'redis-server',
+    packages: undefined,
+    port: 6379,
+    stock: `sed -i -E '/^(include|replicaof|min-replicas|repl-diskless-sync-delay)/d' /etc/redis/redis.conf`,
+    isWritable: `setpriv --reuid=quorate redis-cli -e --no-auth-warning -a $(cat /etc/quorate/redis-password) PERSIST x`,
+  },
+  {
+    name: 'postgresql',
+    unit: 'postgresql@15-main',
+    packages: POSTGRES_PACKAGES,
+    port: 5432,
+    stock: `rm -f ${DATA}/standby.signal; echo auto > /etc/postgresql/15/main/start.conf`,
+    isWritable: `cd / && runuser -u postgres -- psql -qAtc 'select pg_is_in_recovery()' | grep f`,
+  },
+];
+
+for (const engine of ENGINES) {
+  describe(`a stock Debian host whose ${engine.name} starts as a writable master`, () => {
+    let site: InstallSite;
+    let old: DebianHost;
+
+    before(async function () {
+      this.timeout(HOOK_TIMEOUT_MS);
+      site = await InstallSite.open(engine.packages);
+      await site.follow('README.md#Quick start', (script) => script.replace('redis-server', engine.name));
+      await site.settle();
+    });
+    after(() => site?.close());
+
+    const connect = (host: DebianHost) => `timeout 2 bash -c 'exec 3<>/dev/tcp/${host.address}/${engine.port}'`;
+    const expectClosed = async (host: DebianHost) =>
+      expect((await site.other(host).attempt(connect(host))).code, 'the status of a timeout').to.equal(124);
+    const expectOpen = (host: DebianHost) => site.other(host).until(connect(host), 30_000);
+    const powerCycle = (host: DebianHost) => host.shutDown().then(() => host.powerOn());
+
+    it('is closed after the boot of a replaced master, while its monitor does not start', async () => {
+      old = await site.shownMaster();
+      await old.run(`systemctl disable quorated; systemctl kill --signal=STOP quorated quorate-postgres || true
+        ${engine.stock}; sync`);
+      await old.powerOff();
+      const asked = site.other(old);
+      await waitFor('another master', async () => (await site.shownMaster(asked).catch(() => old)) !== old, 60_000);
+      await old.powerOn();
+      await old.until(engine.isWritable);
+      await expectClosed(old);
+    });
+
+    it('stays closed when nftables.service flushes the rules', async () => {
+      for (const verb of ['restart', 'reload']) {
+        await old.run(`systemctl ${verb} nftables`);
+        await old.until('nft list table inet quorate_gate', 10_000);
+        await expectClosed(old);
+      }
+    });
+
+    it('rejoins as a replica once its monitor runs', async () => {
+      await old.run('systemctl enable --now quorated');
+      await site.settle();
+      expect(await site.shownMaster()).not.to.equal(old);
+      await expectOpen(old);
+    });
+
+    it('is opened by quorate-open if Node is broken, and stays open until its monitor runs again', async () => {
+      const restart = `systemctl restart ${engine.unit}`;
+      await old.run(`systemctl stop quorated quorate-postgres; mv /usr/lib/quorate/node .; ${restart}`);
+      await expectClosed(old);
+      await old.run('/usr/lib/quorate/bin/quorate-open');
+      await expectOpen(old);
+      await old.run('systemctl disable quorated');
+      await powerCycle(old);
+      await expectOpen(old);
+      await old.run('mv node /usr/lib/quorate/; systemctl enable --now quorated');
+      await site.settle();
+      await old.run(`systemctl stop quorated quorate-postgres; ${restart}`);
+      await expectClosed(old);
+    });
+
+    it('is opened by the removal of the package', async () => {
+      await old.run('apt-get remove -y quorate');
+      await expectOpen(old);
+      expect(await old.run('nft list tables')).not.to.include('quorate');
+    });
+
+    it('is not closed any more after a release', async () => {
+      for (const host of site.hosts) await host.run('apt-get install -y ./quorate_*.deb; systemctl start quorated');
+      await site.settle();
+      for (const host of site.hosts) await host.run('nft list table inet quorate_gate');
+      const master = await site.shownMaster();
+      await master.run('ts release --yes');
+      for (const host of site.hosts) expect(await host.run('nft list tables')).not.to.include('quorate_gate');
+      await master.run('systemctl disable quorated');
+      await powerCycle(master);
+      await expectOpen(master);
+    });
+  });
+}
