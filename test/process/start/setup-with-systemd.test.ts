@@ -20,8 +20,10 @@ describe('the set-up of a host with systemd, whose monitor cannot start', () => 
   const at = (path: string): string => join(site.dir, path);
   const redisConf = (): string => join(site.server(1).dir, 'redis.conf');
 
-  function ts(...words: readonly string[]): Promise<string> {
-    const args = ['--mount', 'sh', '-ec', ENTER, site.dir, join(ROOT, 'bin/ts'), ...words];
+  const ts = (...words: readonly string[]): Promise<string> => run(join(ROOT, 'bin/ts'), ...words);
+
+  function run(...command: readonly string[]): Promise<string> {
+    const args = ['--mount', 'sh', '-ec', ENTER, site.dir, ...command];
     return new Promise((resolve) => void execFile('unshare', args, (_, stdout, stderr) => resolve(stdout + stderr)));
   }
 
@@ -52,6 +54,24 @@ esac
     const own = join(dir, 'redis.conf');
     const output = await ts('setup', '--dry-run', '--address', host, '--server-config', own);
     expect(output).to.include(`create ${DROP_IN}`);
+  });
+
+  it('refuses a host on which nftables does not work, unless the watchdog is turned off @long', async () => {
+    const { dir } = await freshRedis();
+    const address = (verb: string) => runCommand('ip', ['address', verb, '10.99.0.1/32', 'dev', 'lo'], 5000);
+    const setup = [join(ROOT, 'bin/ts'), 'setup', '--dry-run', '--address', '10.99.0.1'];
+    const command = [...setup, '--server-config', join(dir, 'redis.conf')];
+    const unprivileged = ['setpriv', '--bounding-set=-net_admin', ...command];
+    await address('add');
+    try {
+      expect(await run(...unprivileged))
+        .to.match(/no watchdog can be armed on this host: nft: .*not permitted/)
+        .and.include('--without-watchdog');
+      expect(await run(...unprivileged, '--without-watchdog')).to.include('this will:');
+      expect(await run(...command)).to.include('this will:');
+    } finally {
+      await address('delete');
+    }
   });
 
   it('undoes a takeover, so that no server starts fenced under Sentinel', async () => {

@@ -5,13 +5,14 @@ import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, readFileSync, statfsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { GroupConfig } from '../../../config/config.js';
+import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { valueAt } from '../../../config/file/path.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { whyNoPacketFilter } from '../../../host/preflight/packet-filter.js';
+import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
 import { directorySteps, writeSteps, type NewFile } from '../../../platform/files/steps.js';
@@ -41,6 +42,8 @@ export interface HostOptions extends ChangeOptions {
   readonly dataDir: string | undefined;
   readonly timeout: string | undefined;
   readonly yes: boolean | undefined;
+  /** Only `ts setup` has it. */
+  readonly withoutWatchdog?: boolean | undefined;
 }
 
 export interface LocalServer extends FoundServer {
@@ -99,16 +102,24 @@ export class Host {
     return path;
   }
 
-  /** Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host. */
+  /**
+   * Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host.
+   * @throws AppError E_SETUP if a local server needs a watchdog that cannot be armed
+   */
   planConfig(text: ConfigText, authority: Authority): HostFile {
     const { config, data } = this.load(text.toString());
+    for (const [index, { hasWatchdog }] of config.groups.entries())
+      if (hasWatchdog === true && this.#options.withoutWatchdog === true)
+        text.set(['groups', index, 'watchdog'], false);
     const led = config.groups.flatMap(({ servers, isWatched }) => (isWatched ? [] : servers));
     const members = [config.monitor, ...led.filter((server) => splitAddress(server).host === config.address)];
     const before = valueAt(this.own?.data, ['monitor', 'admission']);
     const isKept = typeof before === 'string' && admittedBy(authority, before).join() === members.join();
     text.set(['monitor', 'admission'], isKept ? before : admit(authority, members));
     this.plan(this.file, text.toString(), hasSecrets(data) ? 'monitor' : 'all');
-    return this.load(text.toString());
+    const planned = this.load(text.toString());
+    if (isService(this.file)) requireWatchdog(planned.config);
+    return planned;
   }
 
   /** Plans the files of `monitor.tls`, and returns those keys. A certificate from an interrupted run is kept. */
@@ -165,6 +176,20 @@ export class Host {
     });
     return (await Promise.all(searches)).flat();
   }
+}
+
+/** A loopback cluster has no packet filter, because it cannot be partitioned. */
+function requireWatchdog({ address, groups }: MonitorConfig): void {
+  const isNeeded = groups.some((group) => group.hasWatchdog === true && localPortOf(group, address) !== null);
+  const reason = isNeeded && !isLoopback(address) ? whyNoPacketFilter() : null;
+  if (reason === null) return;
+  throw new AppError('E_SETUP', `no watchdog can be armed on this host: ${reason}`, {
+    hint:
+      'Nothing was changed. Without a watchdog, a master whose monitor dies keeps accepting writes after it is replaced. ' +
+      'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN. ' +
+      'Or let this host only vote, with ts join --arbiter. ' +
+      'Or accept the risk for the whole group, with ts setup --without-watchdog: docs/start/install.md#hosts-without-nftables',
+  });
 }
 
 /** For the state and the event history, and for what the monitor keeps free while it saves diverged writes. */
