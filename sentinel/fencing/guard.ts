@@ -77,7 +77,8 @@ export function reconcileGuard(state: State): void {
   if (isGone(state, server)) return;
   if (shouldWake(state, server)) return maybeWake(state, server);
   if (holdsLease(state) && isSpared(state, server)) return;
-  if (!shouldUnfence(state, server) || lacksToken(state, server)) maybeFence(state, server);
+  if (!shouldUnfence(state, server) || lacksToken(state, server) || isUnguarded(state, server))
+    maybeFence(state, server);
   else if (awaitsDisarm(state)) maybeKeepOpen(state, server);
   else if (mayUnfence(state)) maybeUnfence(state, server);
 }
@@ -182,6 +183,13 @@ function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   const isMine = localMaster(state) === server && holdsLease(state) && !isDataReplaced(state);
   return isMine && health.report?.role === 'master' && !shouldAbandon(state, server);
+}
+
+/** Whether the server accepts writes, and the voters rely on a watchdog that would not stop it. */
+function isUnguarded(state: State, server: ServerId): boolean {
+  const { report, reportedAtMs } = healthOf(state, server);
+  const isCurrent = (reportedAtMs ?? 0) > state.fence.sinceMs;
+  return report?.watchdog === 'lost' && report.isFenced !== true && isCurrent && !isDisarmed(state);
 }
 
 function isRelinquished(state: State, server: ServerId): boolean {

@@ -20,7 +20,7 @@ export function waivedReplicas(state: State): number {
   const master = record.groupState?.master;
   if (config.resyncsByItself !== true || config.minHealthyReplicas !== null) return 0;
   if (master === undefined || !isLocalServer(state, master)) return 0;
-  if (healthOf(state, master).report?.hasWatchdogFailed === true) return 0;
+  if (healthOf(state, master).report?.watchdog !== undefined) return 0;
   let [missing, syncing] = [minReplicas(state), 0];
   for (const server of serversOf(state)) {
     const health = healthOf(state, server);

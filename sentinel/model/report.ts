@@ -93,8 +93,8 @@ export interface ServerReport {
   readonly role: 'master' | 'replica';
   /** Identity of the process: changes when the server is restarted. */
   readonly instance: string;
-  /** Added by its local monitor while a watchdog of the server does not work. */
-  readonly hasWatchdogFailed?: true;
+  /** Added by its local monitor. `failing`: a watchdog of the server does not work. `lost`: none has for some time. */
+  readonly watchdog?: 'failing' | 'lost';
   /** Its position in the lineage of writes; null if the engine cannot report it. */
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null if that cannot be told from outside. */

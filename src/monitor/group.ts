@@ -260,7 +260,10 @@ export class LedGroup implements Group {
     const found = [...ofWatchdogs, ...(powerFence?.concerns(server) ?? [])];
     if (found.length === 0) return result;
     const concerns = [...(result.concerns ?? []), ...found].slice(0, MAX_CONCERNS);
-    return { ...result, concerns, ...(ofWatchdogs.length > 0 && { hasWatchdogFailed: true }) };
+    if (ofWatchdogs.length === 0) return { ...result, concerns };
+    const needed = watchdogs.filter(({ isDevice }) => !isDevice);
+    const isLost = needed.length > 0 && needed.every((watchdog) => watchdog.isBroken());
+    return { ...result, concerns, watchdog: isLost ? 'lost' : 'failing' };
   }
 
   async #moveAddress(

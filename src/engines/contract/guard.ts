@@ -25,12 +25,17 @@ const MAX_LEAD_MS = 2000;
 /** The part of the lead that is kept for the suspension. */
 const SUSPEND_FRACTION = 1 / 4;
 
+/** How long before the end of a lease a guard acts, if `leftMs` was left at the renewal. */
+export function leadOf(leftMs: number): number {
+  return Math.min(MAX_LEAD_MS, LEAD_FRACTION * Math.max(0, leftMs));
+}
+
 /** The deadline for a lease that ends at `untilMs` on the clock of `timers`. */
 export function deadlineOf(untilMs: number, timers: Timers): Deadline {
   // In this order, a pause between the two readings makes the deadline earlier.
   const hostMs = hostNowMs();
   const leftMs = untilMs - timers.nowMs();
-  const leadMs = Math.min(MAX_LEAD_MS, LEAD_FRACTION * Math.max(0, leftMs));
+  const leadMs = leadOf(leftMs);
   return { askAtMs: hostMs + leftMs - leadMs, suspendAtMs: hostMs + leftMs - SUSPEND_FRACTION * leadMs };
 }
 

@@ -22,7 +22,7 @@ import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
 import type { FenceAttempt } from './method.js';
-import type { Watchdog } from './watchdog.js';
+import { whyUnguarded, type Watchdog } from './watchdog.js';
 import { ActionQueue } from './action-queue.js';
 import { Admission } from './admission.js';
 import type { Gate } from './gate.js';
@@ -254,8 +254,8 @@ function requestUnfence(options: FencerOptions, fence: ServerFence, request: Unf
     const opened = result.isDone && isWanted() ? await open?.() : undefined;
     return opened?.isDone === false ? opened : result;
   };
-  // A running unfence does not satisfy a request for a different number of replicas.
-  const name = `unfence with ${request.minReplicas} replicas, ${request.waived} waived`;
+  // A running unfence does not satisfy a request for a different number of replicas, or with the watchdog.
+  const name = `unfence with ${request.minReplicas} replicas, ${request.waived} waived${request.isDisarmed ? ', disarmed' : ''}`;
   return fence.queue.submit({ name, isCancellable: true, start, deadline: null });
 }
 
@@ -364,13 +364,15 @@ async function unfence(
   const { server } = engineServer;
   const startedAtMs = timers.nowMs();
   // Arm the watchdog first: this monitor may die immediately after unfencing the server.
-  for (const watchdog of options.watchdogs ?? []) {
-    await watchdog.settled();
-    const problem = isDisarmed === true ? null : watchdog.whyNotArmed();
-    if (problem !== null) return { isDone: false, reason: `the watchdog of ${server} is not armed: ${problem}` };
-  }
+  const { watchdogs = [] } = options;
+  for (const watchdog of watchdogs) await watchdog.settled();
+  const whyNot = (): string | null => (isDisarmed === true ? null : whyUnguarded(watchdogs));
+  const problem = whyNot();
+  if (problem !== null) return { isDone: false, reason: `the watchdog of ${server} is not armed: ${problem}` };
+  // This process may be stopped at any moment, until after the guard has fenced the server.
+  const isAllowed = (): boolean => isWanted() && whyNot() === null;
   const waivedReplicas = waived > 0 && (await isCoveredByWatchdog(options, escalation)) ? waived : 0;
-  const result = await engineServer.unfence({ timeoutMs, token, isWanted, waivedReplicas });
+  const result = await engineServer.unfence({ timeoutMs, token, isWanted: isAllowed, waivedReplicas });
   if (!result.isDone || !isWanted()) return result;
   const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - startedAtMs)));
   log.info(

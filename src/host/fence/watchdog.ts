@@ -2,6 +2,7 @@
 // its traffic, a guard (guard-program.ts) fences it, and the device (bin/quorate-watchdog) resets the host. All take the
 // same commands, which come from sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
+import { leadOf } from '../../engines/contract/guard.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import { GuardProgram } from './guard-program.js';
@@ -16,6 +17,7 @@ export interface WatchdogOptions {
 }
 
 const RETRY_MS = 500;
+const BROKEN_MS = 5000;
 
 /** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
@@ -30,6 +32,9 @@ export class Watchdog {
   #renewalFailedAtMs = Number.NEGATIVE_INFINITY;
   #sending: Promise<void> | null = null;
   #failure: string | null = null;
+  #failedSinceMs = 0;
+  /** How long before `#expiresAtMs` a guard acts. */
+  #leadMs = 0;
 
   constructor(options: WatchdogOptions) {
     this.#options = options;
@@ -68,11 +73,22 @@ export class Watchdog {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
   }
 
-  /** Why the server must not be unfenced; null if this watchdog would stop it, or is a device, which is optional. */
+  /** A device is optional, and does not replace the others. */
+  get isDevice(): boolean {
+    return this.#options.program.device !== undefined;
+  }
+
+  /** Why this watchdog might not stop a server that is unfenced now; null if it would. */
   whyNotArmed(): string | null {
-    if (this.#options.program.device !== undefined) return null;
     const isArmed = this.#sent?.kind !== 'disarm' && this.#expiresAtMs < Number.POSITIVE_INFINITY;
-    return this.#failure ?? (isArmed ? null : 'it has not confirmed the lease');
+    if (this.#failure !== null || !isArmed) return this.#failure ?? 'it has not confirmed the lease';
+    // A guard fences only once.
+    return this.#options.timers.nowMs() < this.#expiresAtMs - this.#leadMs ? null : 'the lease has run out';
+  }
+
+  /** Whether it has failed for longer than a restart of its program takes. */
+  isBroken(): boolean {
+    return this.#failure !== null && this.#options.timers.nowMs() - this.#failedSinceMs >= BROKEN_MS;
   }
 
   /** Whether the kernel drops the traffic when the lease expires. False for a guard and for a device. */
@@ -118,7 +134,9 @@ export class Watchdog {
   async #sendAll(): Promise<void> {
     for (let command = this.#due(); command !== null; command = this.#due()) {
       this.#sent = command;
+      const leftMs = untilOf(command) - this.#options.timers.nowMs();
       this.#record(command, await this.#options.program.send(command));
+      if (command.kind === 'renew') this.#leadMs = leadOf(leftMs);
     }
     this.#sending = null;
   }
@@ -129,6 +147,7 @@ export class Watchdog {
     const { server } = command;
     if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'watchdog failed');
     if (failure === null && this.#failure !== null) log.info({ server }, 'watchdog recovered');
+    if (this.#failure === null) this.#failedSinceMs = timers.nowMs();
     this.#failure = failure;
     if (failure !== null && command.kind === 'renew') this.#renewalFailedAtMs = timers.nowMs();
     this.#repeatAtMs = timers.nowMs() + (failure === null ? this.#repeatAfterMs(command, detail) : RETRY_MS);
@@ -144,6 +163,12 @@ export class Watchdog {
     if (kind === 'renew') return Number.POSITIVE_INFINITY;
     return Math.max(RETRY_MS, this.#options.timers.nowMs() - this.#renewalFailedAtMs);
   }
+}
+
+/** Why none of the watchdogs would stop a server that is unfenced now; null if one would, or the engine has its own. */
+export function whyUnguarded(watchdogs: readonly Watchdog[]): string | null {
+  const problems = watchdogs.filter(({ isDevice }) => !isDevice).map((watchdog) => watchdog.whyNotArmed());
+  return problems.includes(null) ? null : (problems[0] ?? null);
 }
 
 function untilOf(command: WatchdogCommand | null): number {

@@ -35,6 +35,7 @@ describe('an unfence', () => {
       },
       'it has not confirmed the lease',
     ],
+    ['the lease has run out', { commands: [[{ ...RENEW, untilMs: 0 }, 'done']] }, 'the lease has run out'],
     ['the renewal has failed', { commands: [[RENEW, 'failed no such table']] }, 'no such table'],
     ['the core has waived the watchdog', { commands: [[DISARM, 'done']], isDisarmed: true }, null],
     ['only a watchdog device has failed', { commands: [[RENEW, 'failed busy']], device: '/dev/watchdog99' }, null],

@@ -235,7 +235,7 @@ describe('a group whose replicas ask for full syncs by themselves', () => {
     amend(7, { upstream: { ...upstream, isLinked: true, isSyncing: false } });
     healthOf(state, world.server(7).id).resyncingAtMs = state.now;
     expect(waivedReplicas(state), 'with a link that was reported before the resynchronization').to.equal(1);
-    amend(5, { hasWatchdogFailed: true });
+    amend(5, { watchdog: 'failing' });
     expect(waivedReplicas(state), 'without a watchdog').to.equal(0);
   });
 

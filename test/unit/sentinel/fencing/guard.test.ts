@@ -27,6 +27,13 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
   });
 
+  it('fences a master whose watchdogs have all been broken for some time', () => {
+    const fencesWith = (watchdog: 'failing' | 'lost') =>
+      unfencedMaster().pass(10).see(5, reportOf('master', { watchdog })).wanted('fence');
+    expect(fencesWith('failing')).to.have.length(0);
+    expect(fencesWith('lost')).to.have.length(1);
+  });
+
   it('fences before the lease expires, and unfences again once the lease is regained', () => {
     const lab = unfencedMaster();
     lab.passWithoutVoters(500);
