@@ -52,8 +52,8 @@ groups:
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: 'The master of group {{ $labels.group }} could not be fenced in a network partition'
-          description: "Start quorated on the master's host."
+          summary: 'The master of group {{ $labels.group }} has no running monitor'
+          description: "Start quorated on the master's host. Its watchdog has stopped the master, or is not armed, in which case a failover would have to be forced."
 
       - alert: QuorateFenceFailed
         expr: increase(quorate_fence_attempts_total{result="failed"}[1h]) > 0
