@@ -185,7 +185,7 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
 
 /** The lease holder and the promises that back its lease. Times are as last reported. */
 const leaseDocumentSchema = documentSchema(() => ({
-  /** False if leases are off, or if the master has no local monitor. */
+  /** False if the group is only watched, or if the master has no local monitor. */
   is_enabled: boolean,
   /** The monitor on the master's host. */
   local_monitor: stringOrNull,

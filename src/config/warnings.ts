@@ -16,18 +16,12 @@ export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[]
     warnings.push(`monitor.address ${config.address} is a loopback address: peers on other hosts cannot reach it`);
   }
   for (const group of config.groups) {
-    const { name, servers, tls, addressHooks, addressMode, virtualAddresses, minHealthyReplicas } = group;
+    const { name, servers, tls, addressHooks, addressMode, virtualAddresses } = group;
     if (addressHooks !== null && (addressMode !== 'hooks' || virtualAddresses.length === 0)) {
       warnings.push(`group ${name}: address_hooks are never run without virtual_addresses and address_mode: hooks`);
     }
     if (group.keepalived !== null && (addressMode !== 'keepalived' || virtualAddresses.length === 0)) {
       warnings.push(`group ${name}: keepalived does nothing without virtual_addresses and address_mode: keepalived`);
-    }
-    if (servers.length > 2 && minHealthyReplicas !== null && minHealthyReplicas < Math.floor(servers.length / 2)) {
-      warnings.push(
-        `group ${name}: min_healthy_replicas is ${minHealthyReplicas}, fewer than half of the servers: a master whose monitor is dead can ` +
-          'keep accepting writes after a failover if it is partitioned together with a replica',
-      );
     }
     if (servers.length === 1) warnings.push(`group ${name} has one server: there is nothing to fail over to`);
     warnings.push(...unmonitoredServers(group), ...fixedMasterWarnings(group));

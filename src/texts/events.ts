@@ -378,7 +378,7 @@ const FENCING = {
     channel: '+killed',
   },
   serverUnfenced: {
-    description: 'The server accepts writes. Reported by its local monitor, or by the leader if that monitor is down.',
+    description: 'The server accepts writes. Reported by its local monitor.',
     text: ({ server }) => `${server} is accepting writes`,
     channel: '-fenced',
     isVerbose: true,

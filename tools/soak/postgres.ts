@@ -51,8 +51,8 @@ const ALONE: Readonly<Record<string, Inject>> = {
 };
 
 const BATCH_MS = 3 * 60_000;
-/** An unfenceable master is replaced only after several seconds. Half of the monitor faults last that long. */
-const UNFENCEABLE_MS = 9000;
+/** A master whose monitor is dead is replaced after one lease. Half of the monitor faults last longer. */
+const PAST_LEASE_MS = 9000;
 
 /** @returns the exit code */
 export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Promise<number> {
@@ -135,7 +135,7 @@ export async function runRound(lab: PostgresLab, random: Random): Promise<void> 
   const first = await strike({ ...COMBINED, ...ALONE });
   if (first in COMBINED && random.roll(3) === 0)
     await strike(Object.fromEntries(Object.entries(COMBINED).filter(([name]) => name !== first)));
-  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, UNFENCEABLE_MS);
+  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, PAST_LEASE_MS);
   process.stderr.write(`${new Date().toISOString().slice(11, 23)} ${names.join(', then ')}`);
   const repairedMs = timers.nowMs();
   await lab.repair();

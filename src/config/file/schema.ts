@@ -386,7 +386,7 @@ const group = z.strictObject({
   watchdog: withDefault(
     flag,
     true,
-    'Whether the packet filter or a guard stops the writes of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, even after it is replaced.',
+    'Whether the packet filter or a guard stops the writes of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master keeps accepting writes, and is replaced only by power fencing or `ts failover --force`.',
   ),
   allow_kill: withDefault(
     flag,

@@ -231,12 +231,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     },
     groupGauge(
       'quorate_master_fenceable',
-      "Whether the master's local monitor is reachable, and so can fence it. Absent if leases are disabled.",
+      "Whether the master's local monitor is reachable, and so can fence it. Absent if the master has no local monitor.",
       isFenceable,
     ),
     groupGauge(
       'quorate_lease_remaining_seconds',
-      "Time until the master's lease expires unless it is renewed; 0 without a lease. Absent if leases are disabled.",
+      "Time until the master's lease expires unless it is renewed; 0 without a lease. Absent if the master has no local monitor.",
       ({ lease }) => (lease.isOn ? (lease.heldMs ?? 0) / 1000 : null),
     ),
     groupGauge(

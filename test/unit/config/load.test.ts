@@ -89,15 +89,10 @@ describe('loadConfig', () => {
     expect(config.groups[0]?.voters).to.deep.equal(['10.0.0.5:5000', ...config.peers]);
   });
 
-  it('derives min_healthy_replicas from the number of servers, and warns of a smaller value', () => {
+  it('derives min_healthy_replicas from the number of servers', () => {
     const servers = (count: number) => Array.from({ length: count }, (_, place) => `10.0.1.${place}`).join(', ');
-    const groupOf = (count: number, more = '') =>
-      load(`${MINIMAL.replace(/servers: \[.*\]/, `servers: [${servers(count)}]`)}${more}`);
+    const groupOf = (count: number) => load(MINIMAL.replace(/servers: \[.*\]/, `servers: [${servers(count)}]`));
     expect(groupOf(5).groups[0]?.minHealthyReplicas).to.equal(null);
-    expect(groupOf(5).warnings.join()).not.to.include('min_healthy_replicas');
-    expect(groupOf(5, '    min_healthy_replicas: 1\n').warnings.join()).to.include(
-      'min_healthy_replicas is 1, fewer than half of the servers',
-    );
   });
 
   it('adds to the lease of a command group the time that its fence program may run beyond it', () => {

@@ -185,10 +185,10 @@ function requireWatchdog({ address, groups }: MonitorConfig): void {
   if (reason === null) return;
   throw new AppError('E_SETUP', `no watchdog can be armed on this host: ${reason}`, {
     hint:
-      'Nothing was changed. Without a watchdog, a master whose monitor dies keeps accepting writes after it is replaced. ' +
+      'Nothing was changed. Without a watchdog, a failover after the loss of a host needs ts failover --force. ' +
       'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN. ' +
       'Or let this host only vote, with ts join --arbiter. ' +
-      'Or accept the risk for the whole group, with ts setup --without-watchdog: docs/start/install.md#hosts-without-nftables',
+      'Or accept that for the whole group, with ts setup --without-watchdog: docs/start/install.md#hosts-without-nftables',
   });
 }
 
