@@ -30,14 +30,14 @@ describe('the alerts, with the metrics of simulated monitors,', () => {
     }
   }
 
-  it('do not fire during switchovers and a successful failover, but when the monitor of the master is lost', async () => {
+  it('do not fire during switchovers and a successful failover, but when the next master has no replica left', async () => {
     for (const n of [2, 3, 1]) await Promise.all([site.run(1, 'switchover', site.address(n)), scrapeFor(4)]);
     site.cluster.servers.kill(site.server(1));
     await scrapeFor(6);
     site.host((await site.masterOf(2)) ?? 0).kill();
     await scrapeFor(7);
     trial.stay(15);
-    trial.expectFiring(['QuorateUnfenceable']);
+    trial.expectFiring(['QuorateNoWrites']);
     await trial.judge();
   });
 });

@@ -78,21 +78,7 @@ describe('a monitor that has lost its disk', () => {
 });
 
 describe('a switchover whose leader exits during the rollback, and whose successor is promoted late', () => {
-  it('is not completed once the old master has accepted writes again', () => {
-    const world = afterRollback();
-    world.server(5).slowMs = 300;
-    world.run(9000);
-    expect(writableServers(world)).to.deep.equal([S(5)]);
-  });
-
-  it('ends with the replica that has those writes, if the old master then fails', () => {
-    const world = afterRollback();
-    world.killServer(5);
-    world.run(9000);
-    expect(writableServers(world)).to.deep.equal([S(7)]);
-  });
-
-  function afterRollback(): World {
+  it('leaves both servers fenced until the next leader has decided', () => {
     const world = healthyWorld();
     switchOverTo6(world);
     world.runUntil('the demotion', () => world.state(5).leadership.state === 'demoting');
@@ -103,11 +89,9 @@ describe('a switchover whose leader exits during the rollback, and whose success
     world.run(100);
     world.start(5);
     world.run(2000);
-    expect(writableServers(world)).to.deep.equal([S(5)]);
-    world.write(world.server(5), 50_000);
-    world.run(10);
-    return world;
-  }
+    expect(writableServers(world)).to.deep.equal([]);
+    world.runUntil('rest', () => isHealthy(world));
+  });
 });
 
 describe('a successor that comes back empty', () => {
@@ -167,19 +151,15 @@ describe('a switchover whose final group state reached no disk', () => {
 });
 
 describe('broken links between monitors', () => {
-  it('do not let a new local monitor inherit promises made to an old one that is unaware of the switchover', () => {
+  it('do not let a former leader move a master whose monitor has a lease that it cannot end', () => {
     const world = healthyWorld();
     world.request(5, 'first', { kind: 'order', order: [6, 5, 7].map(S) });
     world.run(8000);
     world.network.breakLink(5, 6);
     world.run(4000);
     world.request(5, 'second', { kind: 'order', order: [7, 5, 6].map(S) });
-    world.runUntil('the demotion', () => world.server(6).role === 'replica');
-    world.network.breakLink(6, 7);
-    world.run(200);
-    world.server(6).restart('master');
     world.run(10_000);
-    expect(writableServers(world)).to.deep.equal([S(7)]);
+    expect([writableServers(world), world.state(7).record.groupState?.version]).to.deep.equal([[S(6)], 3]);
   });
 
   it('lead to a master whose local monitor reaches a majority', () => {

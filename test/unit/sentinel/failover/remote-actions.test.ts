@@ -82,8 +82,9 @@ describe('a leader of a group whose servers can be controlled only locally', () 
     ]);
   });
 
-  it('leaves a master in its role when it never lost that role and its local monitor is gone', () => {
-    const lab = new Lab({ self: 7, record: recordOf({ groupState: SWITCHOVER }), settings: OWN_HOST });
+  it('leaves a master without a watchdog in its role when it never lost that role and its local monitor is gone', () => {
+    const groupState = { ...SWITCHOVER, isDisarmed: true } as const;
+    const lab = new Lab({ self: 7, record: recordOf({ groupState }), settings: OWN_HOST });
     lab.meet(sameAs(lab), sameAs(lab)).lose(5);
     for (let n = 0; n < 60 && lab.leadership !== 'campaigning'; n++) lab.hear(6, sameAs(lab)).seeAll().pass(20);
     vote(lab, true);
