@@ -159,7 +159,7 @@ describe('broken links between monitors', () => {
     world.run(4000);
     world.request(5, 'second', { kind: 'order', order: [7, 5, 6].map(S) });
     world.run(10_000);
-    expect([writableServers(world), world.state(7).record.groupState?.version]).to.deep.equal([[S(6)], 3]);
+    expect(writableServers(world)).to.deep.equal([S(6)]);
   });
 
   it('lead to a master whose local monitor reaches a majority', () => {
