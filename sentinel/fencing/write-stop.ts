@@ -36,7 +36,7 @@ export function writeStop(state: State): WriteStop | null {
   const localMonitor = localMonitorOf(state, groupState.master);
   const views = viewsOf(state, groupState.master);
   const view = (views.find(({ monitor }) => monitor === localMonitor) ?? views.find(hasSeen))?.view;
-  if (view?.role !== 'master' || isLost(state, views)) return null;
+  if (view?.role !== 'master' || view.evidence === 'refused' || isLost(state, views)) return null;
   if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, groupState.master) };
   if (view.refusal !== null) return { cause: view.refusal };
   const stop = closure(state, localMonitor);
