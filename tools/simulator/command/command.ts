@@ -2,7 +2,7 @@
 
 import { Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { rate } from './report.js';
-import { runKernelSeeds } from './run-kernel.js';
+import { runKernelAlone, runWhole } from './run-in-order.js';
 import { createProgress, PROGRAM, runSeeds, UNLIMITED, type Simulation } from './run-seeds.js';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
@@ -22,9 +22,8 @@ export async function runSimulator(args: readonly string[], io: Io): Promise<num
     const flags = parseFlags(args, io);
     const simulation = toSimulation(flags);
     const budget = parseInteger('--budget', flags.budget, [100, 10_000_000]) ?? 100_000;
-    // Loading the whole product would slow down every other run.
-    if (flags.whole === true) return await (await import('./run-whole.js')).runWhole(io, simulation);
-    if (flags.kernel === true) return runKernelSeeds(io, simulation);
+    if (flags.whole === true) return await runWhole(io, simulation);
+    if (flags.kernel === true) return await runKernelAlone(io, simulation);
     return flags.exhaustive === true ? search(io, simulation, budget) : await runSeeds(io, simulation);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;

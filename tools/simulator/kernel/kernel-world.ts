@@ -19,25 +19,28 @@ export interface KernelRun {
   /** How often a server accepted writes after another one had. */
   readonly handovers: number;
   readonly violation: { readonly rule: string; readonly text: string } | null;
+  /** A line for each change of a host's state; empty unless that was asked for. */
+  readonly trace: readonly string[];
 }
 
 const STEPS = 20_000;
 const HOSTS = 5;
 
-/** `rules` are switched off, to test the checks. `trace` gets a line whenever a host's state has changed. */
-export function runKernel(seed: number, rules: ReadonlySet<Rule>, trace?: (line: string) => void): KernelRun {
+/** `rules` are switched off, to test the checks. */
+export function runKernel(seed: number, rules: ReadonlySet<Rule>, isTraced = false): KernelRun {
+  const trace: string[] = [];
   const world = new KernelWorld(new SeededRandom(seed), rules);
   try {
     for (let count = 0; count < STEPS; count++) {
       world.advance();
-      if (trace !== undefined) world.describeChanges(trace);
+      if (isTraced) trace.push(...world.describeChanges());
       world.check();
     }
-    return { handovers: world.handovers, violation: null };
+    return { handovers: world.handovers, violation: null, trace };
   } catch (error) {
     if (!(error instanceof Violation || error instanceof InvariantError)) throw error;
     const rule = error instanceof Violation ? error.rule : 'invariant';
-    return { handovers: world.handovers, violation: { rule, text: error.message } };
+    return { handovers: world.handovers, violation: { rule, text: error.message }, trace };
   }
 }
 
@@ -124,12 +127,12 @@ class KernelWorld implements Surroundings {
     }
   }
 
-  describeChanges(trace: (line: string) => void): void {
-    for (const host of this.#hosts) {
-      const text = describe(host);
-      if (text !== this.#described.get(host.id)) trace(`${this.now} ${host.id} ${text}`);
+  describeChanges(): readonly string[] {
+    return this.#hosts.flatMap((host) => {
+      const [text, before] = [describe(host), this.#described.get(host.id)];
       this.#described.set(host.id, text);
-    }
+      return text === before ? [] : `${this.now} ${host.id} ${text}`;
+    });
   }
 
   #isFaulty(): boolean {
