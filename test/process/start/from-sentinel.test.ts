@@ -3,7 +3,8 @@ import { Redis } from 'ioredis';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { runToEnd } from '../../kit/process/programs.js';
-import { ALL, MASTER_NAME, PASSWORD, SentinelSite } from './sentinel-site.js';
+import { GROUP } from '../../kit/process/site.js';
+import { ALL, PASSWORD, SentinelSite } from './sentinel-site.js';
 
 describe('three monitors that replace redis-sentinel', () => {
   let site: SentinelSite;
@@ -20,7 +21,7 @@ describe('three monitors that replace redis-sentinel', () => {
     const sentinels = site.addresses.map((host) => ({ host, port: 26379 }));
     // READONLY means that the server is no longer the master: reconnect and send the write again.
     const reconnectOnError = ({ message }: Error) => (message.startsWith('READONLY') ? 2 : false);
-    client = new Redis({ sentinels, name: MASTER_NAME, maxRetriesPerRequest: null, protocol: 2, reconnectOnError });
+    client = new Redis({ sentinels, name: GROUP, maxRetriesPerRequest: null, protocol: 2, reconnectOnError });
     client.on('error', () => undefined);
     return client;
   };
@@ -33,10 +34,10 @@ describe('three monitors that replace redis-sentinel', () => {
 
   it('answer clients like a Sentinel', async () => {
     for (const n of ALL) {
-      expect(await site.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).to.match(/^OK 3 usable Sentinels/);
+      expect(await site.ask(n, 'SENTINEL', 'CKQUORUM', GROUP)).to.match(/^OK 3 usable Sentinels/);
       const [master] = await site.records(n, 'MASTER');
       expect(master).to.include({
-        name: MASTER_NAME,
+        name: GROUP,
         ip: '127.0.5.1',
         port: '6379',
         flags: 'master',
@@ -87,7 +88,7 @@ describe('three monitors that replace redis-sentinel', () => {
     // A monitor that has just recovered may still be busy.
     await waitFor('SENTINEL FAILOVER to be carried out', async () => {
       const login = ['-h', site.address(3), '-p', '26379', '-a', PASSWORD, '--no-auth-warning'];
-      const answer = (await runCommand('redis-cli', [...login, 'SENTINEL', 'FAILOVER', MASTER_NAME])).trim();
+      const answer = (await runCommand('redis-cli', [...login, 'SENTINEL', 'FAILOVER', GROUP])).trim();
       expect(answer).to.match(/^(OK|INPROG Failover already in progress)$/);
       return answer === 'OK';
     });

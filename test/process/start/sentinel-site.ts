@@ -6,7 +6,6 @@ import { waitFor } from '../../kit/wait-for.js';
 import { ts } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 
-export const MASTER_NAME = GROUP;
 export const PASSWORD = 'for-operators';
 export const ALL = [1, 2, 3];
 
@@ -31,9 +30,9 @@ export class SentinelSite extends Site {
       `bind ${endpoint.address}`,
       `dir ${dir}`,
       'protected-mode no',
-      `sentinel monitor ${MASTER_NAME} ${this.address(1)} 6379 2`,
-      `sentinel down-after-milliseconds ${MASTER_NAME} 5000`,
-      `sentinel failover-timeout ${MASTER_NAME} 10000`,
+      `sentinel monitor ${GROUP} ${this.address(1)} 6379 2`,
+      `sentinel down-after-milliseconds ${GROUP} 5000`,
+      `sentinel failover-timeout ${GROUP} 10000`,
       `sentinel announce-ip ${endpoint.address}`,
     ];
     writeFileSync(file, `${text.join('\n')}\n`);
@@ -52,14 +51,16 @@ export class SentinelSite extends Site {
       appendFileSync(join(this.server(n).dir, 'redis.conf'), `${MANAGED}\n`);
       const file = this.configFile(n);
       const { stdout } = await ts('print', 'config', conf);
-      const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${endpointOf(n).port - 18_000}\n  password: ${PASSWORD}\n`;
+      // Monitors that share an address need their own HTTP ports.
+      const httpPort = 8379 + endpointOf(n).port - 26379;
+      const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${httpPort}\n  password: ${PASSWORD}\n`;
       writeFileSync(file, stdout.replace('monitor:\n', `monitor:\n${own}`), { mode: 0o600 });
       await this.launch(n, 'quorated', ['--config', file]);
     }
     await this.waitForAcquaintance();
     // A monitor is listed as soon as it responds, but votes only once it has the state of the group.
     for (const n of ALL) {
-      const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).startsWith('OK 3 ');
+      const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', GROUP)).startsWith('OK 3 ');
       await waitFor(`three voters, by monitor ${n}`, countsAll);
     }
     await this.waitFor('a master that accepts writes', 1, ({ state }) => state === 'ok');
@@ -73,7 +74,7 @@ export class SentinelSite extends Site {
 
   /** The reply to SENTINEL MASTER, REPLICAS or SENTINELS, as objects. */
   async records(n: number, subcommand: string): Promise<Readonly<Record<string, string>>[]> {
-    const answer = await this.ask(n, 'SENTINEL', subcommand, MASTER_NAME);
+    const answer = await this.ask(n, 'SENTINEL', subcommand, GROUP);
     const instances = (subcommand === 'MASTER' ? [answer] : answer) as string[][];
     return instances.map((flat) => {
       const names = flat.filter((_, place) => place % 2 === 0);
@@ -82,7 +83,7 @@ export class SentinelSite extends Site {
   }
 
   async master(n: number): Promise<string> {
-    const address = await this.ask(n, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', MASTER_NAME);
+    const address = await this.ask(n, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', GROUP);
     return Array.isArray(address) ? address.join(':') : 'none';
   }
 
