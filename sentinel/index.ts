@@ -40,6 +40,7 @@ export type {
   ServerReport,
   Activity,
   ProcessReport,
+  Safeguards,
   Shortage,
   Upstream,
   WriteRefusal,

@@ -4,7 +4,7 @@ import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Levels } from './levels.js';
 import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
-import type { Activity, Concern, Fault, Position, WriteRefusal } from './report.js';
+import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { GroupState, Version } from './group-state.js';
 
@@ -196,6 +196,8 @@ export interface View {
   readonly divergence: SaveProgress | null;
   /** From its last report; absent if there are none. */
   readonly concerns?: readonly Concern[] | undefined;
+  /** Only from its local monitor, as of its last report. */
+  readonly safeguards?: Safeguards | undefined;
   /** The lineage in which this monitor saw it before a restart, after which its position no longer shows its data. */
   readonly formerLineage?: string | undefined;
   readonly isRestored?: true | undefined;

@@ -87,6 +87,19 @@ export interface Concern {
 /** Per server. */
 export const MAX_CONCERNS = 16;
 
+/** What only a server's local monitor knows about the safeguards on its host. For display only. */
+export interface Safeguards {
+  /** What would stop a master if its monitor died now. The packet filter stops only TCP clients. Absent: nothing. */
+  readonly watchdog?: 'filter' | 'guard' | undefined;
+  /** Whether its next process starts closed. Absent if its port is not guarded. */
+  readonly startsClosed?: boolean | undefined;
+  readonly hasUnixSocket?: true | undefined;
+  /** As in the report. */
+  readonly waitsFor?: number | undefined;
+  /** This host may be unable to power off another. */
+  readonly hasPowerFenceFailed?: true | undefined;
+}
+
 /** What a healthy server says about itself. */
 export interface ServerReport {
   readonly kind: 'answered';
@@ -95,6 +108,10 @@ export interface ServerReport {
   readonly instance: string;
   /** Added by its local monitor. `failing`: a watchdog of the server does not work. `lost`: none has for some time. */
   readonly watchdog?: 'failing' | 'lost';
+  /** Added by its local monitor. */
+  readonly safeguards?: Safeguards;
+  /** It is known to accept clients on a Unix socket. */
+  readonly hasUnixSocket?: true;
   /** Its position in the lineage of writes; null if the engine cannot report it. */
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null if that cannot be told from outside. */

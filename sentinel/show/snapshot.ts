@@ -5,7 +5,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
 import type { Details, Position } from '../model/report.js';
-import type { Former, Phase } from '../model/group-state.js';
+import type { Acknowledgements, Former, Phase } from '../model/group-state.js';
 import { writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
@@ -49,6 +49,8 @@ export interface GroupSnapshot {
   /** The monitor that leads now, as far as this one knows. */
   readonly leader: MonitorId | null;
   readonly lease: LeaseSnapshot;
+  /** Those of the group state; absent if the engine has no synchronous replication. */
+  readonly acknowledgements?: Acknowledgements;
   /** Why clients cannot write to the master that responds; null if nothing is known to hinder them. */
   readonly writeStop: WriteStop | null;
   /** The state of the group's virtual addresses on this host; null if the group has none. */
@@ -144,6 +146,7 @@ export function snapshot(state: State): GroupSnapshot {
     leadership: state.leadership.state,
     leader: leaderOf(state),
     lease: leaseSnapshot(state),
+    ...(groupState?.acknowledgements && { acknowledgements: groupState.acknowledgements }),
     virtualAddress: state.config.hasVirtualAddress ? state.virtualAddress.state : null,
     writeStop: writeStop(state),
     notes: notesOf(state),

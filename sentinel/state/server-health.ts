@@ -36,6 +36,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
     divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
+    ...(report?.safeguards && { safeguards: report.safeguards }),
     ...(provenLineage !== null && provenLineage !== report?.position?.lineage && { formerLineage: provenLineage }),
     ...(report?.isRestored && { isRestored: true }),
     ...(isDiscardable(state, health) && { mayDiscard: true }),

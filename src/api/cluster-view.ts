@@ -45,7 +45,7 @@ export interface HostView {
 
 /** A separate step, so that the live stream can refresh each group on its own. */
 export function createGroupViews(options: {
-  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast' | 'events' | 'statistics'>;
+  supervisor: Pick<Supervisor, 'groupNames' | 'settings' | 'forecast' | 'guarantees' | 'events' | 'statistics'>;
   nowUnixMs: () => number;
 }): (snapshot: GroupSnapshot) => GroupView {
   const { supervisor } = options;
@@ -54,7 +54,7 @@ export function createGroupViews(options: {
     const addresses = supervisor.settings(snapshot.group)?.virtualAddresses?.map(({ address }) => address) ?? [];
     const { backup, readerHost } = supervisor.statistics(snapshot.group) ?? {};
     const extras = { ...(backup && { backup }), ...(readerHost !== undefined && { reader_address_host: readerHost }) };
-    const overview = { ...groupOverview(documentOf(snapshot), addresses), ...extras };
+    const overview = { ...groupOverview(documentOf(snapshot), addresses, supervisor.guarantees(snapshot)), ...extras };
     return {
       snapshot,
       overview,

@@ -6,6 +6,7 @@ import { backupSummarySchema } from './backups.js';
 import { factDocumentSchema } from './fact.js';
 import { GROUP_STATUSES } from './group-status.js';
 import type { GroupDocument } from './group.js';
+import { guaranteeSchema, type GuaranteeDocument } from './guarantee.js';
 import { documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 import type { ServerDocument } from './server.js';
 import { SEVERITIES, severityOfServer } from './severity.js';
@@ -37,6 +38,8 @@ export const groupOverviewSchema = documentSchema(() => ({
   reader_address_host: z.optional(string),
   /** Absent if the group has neither backups nor a schedule. */
   backup: z.optional(backupSummarySchema),
+  /** The [guarantees](ts.md#ts-status) that apply to the group's engine. */
+  guarantees: z.array(guaranteeSchema),
   /** The hosts of the group's monitors. */
   monitor_hosts: z.array(string),
   /** The servers, sorted by address. */
@@ -60,7 +63,11 @@ const serverOverviewSchema = documentSchema(() => ({
 }));
 type ServerOverview = Infer<typeof serverOverviewSchema>;
 
-export function groupOverview(document: GroupDocument, virtualAddresses: readonly string[]): GroupOverview {
+export function groupOverview(
+  document: GroupDocument,
+  virtualAddresses: readonly string[],
+  guarantees: readonly GuaranteeDocument[] = [],
+): GroupOverview {
   const { group, engine, state, phase, master, target, notes, summary = null, servers, monitors } = document;
   return {
     group,
@@ -74,6 +81,7 @@ export function groupOverview(document: GroupDocument, virtualAddresses: readonl
     summary,
     virtual_addresses: virtualAddresses,
     virtual_address_host: virtualAddresses.length === 0 ? null : addressHost(document),
+    guarantees,
     monitor_hosts: [...new Set(monitors.map(({ monitor }) => splitAddress(monitor).host))],
     servers: servers.map(serverOverview),
   };

@@ -30,6 +30,7 @@ import type {
 } from './config.js';
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
+import type { GuaranteeDocument } from './guarantee.js';
 import type { HostDocument } from './host.js';
 import type { JobDocument, JobRequest } from './job.js';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
@@ -57,6 +58,8 @@ export interface Supervisor {
   settings(group: string): GroupSettings | undefined;
   /** What would happen after a failure now; null for a watched group. */
   forecast(group: string): Forecast | null;
+  /** The guarantees that apply to the snapshot's group, and whether they are in force. */
+  guarantees(snapshot: GroupSnapshot): readonly GuaranteeDocument[];
   /** A dry run of a request. */
   preview(group: string, change: PreviewedChange): Preview;
   /** What would not be replicated to a new master. Queries the servers, which may take several seconds. */
@@ -161,6 +164,8 @@ export interface ClusterControl {
    * @throws AppError if the servers cannot be supervised
    */
   discover(name: string, master: string): Promise<ConfigDocument['configuration']['groups'][number]>;
+  /** The guarantees that would end if the host left the group, one sentence each. */
+  departureRisks(group: string, host: string): readonly string[];
   /** Changes the voters of the cluster, but not those of its groups. Never rejects. */
   changeHosts(change: HostChange): Promise<Answer>;
 }

@@ -1,8 +1,9 @@
-// Predicts whether a change of the cluster configuration would stop writes, lose a quorum or allow two masters.
+// Predicts whether a change of the cluster configuration, or of a group's members, would stop writes or end a guarantee.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { GroupSnapshot, ProbeResult, ServerId } from '../../sentinel/index.js';
+import { hostOf, majorityOf, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { isServing } from '../api/group-status.js';
+import { GUARANTEE_TITLES, type Guarantee } from '../api/guarantee.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { minServers } from '../config/min-servers.js';
 import { engineOf } from '../engines/registry.js';
@@ -62,15 +63,81 @@ function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: Group
       `the master would need ${countText(needed, 'replica')} for each write, and has ${replicas} that are healthy`,
     after.isWatchdogOff === true &&
       before.isWatchdogOff !== true &&
-      'without the watchdog, nothing would stop a master whose monitor has died, so a failover after the loss of its host would need ts failover --force',
+      ending('never-two-masters', 'without the watchdog, a server that restarts would not start closed'),
+    failoverRisk([snapshot, before], [snapshot, after]),
+    dataRisk(before, after),
     before.virtualAddresses.length > 0 &&
       !isDeepStrictEqual(addressing(before), addressing(after)) &&
       'its virtual addresses would be released for a moment, which resets the connections to them',
   ];
 }
 
+/** Empty for the master's host, whose removal the monitors refuse in any case. */
+export function departureRisks(snapshot: GroupSnapshot, config: GroupConfig, host: string): readonly string[] {
+  if (config.isWatched || snapshot.master === null || hostOf(snapshot.master) === host) return [];
+  const servers = snapshot.servers.filter(({ server }) => hostOf(server) !== host);
+  const monitors = snapshot.monitors.filter(({ monitor }) => hostOf(monitor) !== host);
+  const risk = failoverRisk([snapshot, config], [{ ...snapshot, servers, monitors }, config]);
+  return risk === false ? [] : [`${config.name}: ${risk}`];
+}
+
+type Layout = readonly [GroupSnapshot, GroupConfig];
+
+/** A change must neither end the guarantee now, nor keep it from returning when all members are healthy again. */
+function failoverRisk(before: Layout, after: Layout): string | false {
+  const [reason] = (['all', 'healthy'] as const).flatMap((counted) =>
+    whyNoFailover(before, counted) === null ? (whyNoFailover(after, counted) ?? []) : [],
+  );
+  return reason !== undefined && ending('always-a-master', reason);
+}
+
+/** Why the group could not continue after the loss of some host; null if it could. */
+function whyNoFailover([snapshot, config]: Layout, counted: 'all' | 'healthy'): string | null {
+  const { monitors, servers } = snapshot;
+  const voters = monitors.filter(({ isLive, muted }) => counted === 'all' || (isLive && muted === null));
+  const replicas = servers.filter((each) => each.role === 'replica' && (counted === 'all' || isServing(each)));
+  const votes = Math.max(majorityOf(monitors.length), config.quorum ?? 0);
+  if (voters.length <= votes)
+    return `the loss of one more host would stop writes, because ${votes} of ${countText(monitors.length, 'monitor')} must vote`;
+  const hasSuccessor = replicas.some(
+    ({ server }) =>
+      config.neverPromoted?.includes(server) !== true &&
+      voters.some(({ monitor }) => hostOf(monitor) === hostOf(server)),
+  );
+  if (!hasSuccessor) return 'no server could replace the master';
+  const needed = minServers(config, snapshot) - 1;
+  if (replicas.length <= needed)
+    return `the loss of one more server would stop writes, because the master needs ${countText(needed, 'replica')}`;
+  return config.isWatchdogOff === true && config.hasPowerFence !== true
+    ? 'nothing would stop a master whose monitor has died, so a failover after the loss of its host would need ts failover --force'
+    : null;
+}
+
+function dataRisk(before: GroupConfig, after: GroupConfig): string | false {
+  const kind = engineOf(after.engine);
+  if (kind.elects === 'servers') return false;
+  const unsafe = kind.unsafeSetting?.(after.engineKeys) ?? null;
+  if (unsafe !== null && unsafe !== kind.unsafeSetting?.(before.engineKeys))
+    return ending('no-silent-data-loss', `acknowledged writes can be lost while ${unsafe}`);
+  if ((before.acknowledgements ?? 0) === 0) return false;
+  const ended = (reason: string) => ending('no-silent-data-loss', reason, ' in its synchronous form');
+  if (after.acknowledgements === 0) return ended('a failover could lose the last acknowledged writes');
+  return (
+    kind.continuesAlone?.(after.engineKeys) === true &&
+    !kind.continuesAlone(before.engineKeys) &&
+    ended('a master without replicas would acknowledge writes that a failover could lose')
+  );
+}
+
+function ending(guarantee: Guarantee, reason: string, scope = ''): string {
+  return `this ends the guarantee "${GUARANTEE_TITLES[guarantee]}"${scope}: ${reason}`;
+}
+
 /** A monitor fences every server that it cannot confirm as the master, so a new group must be in order already. */
-export function additionRisks({ name }: GroupConfig, probes: ReadonlyMap<ServerId, ProbeResult>): readonly string[] {
+export function additionRisks(
+  { name, voters }: GroupConfig,
+  probes: ReadonlyMap<ServerId, ProbeResult>,
+): readonly string[] {
   const masters = [...probes].flatMap(([server, result]) =>
     result.kind === 'answered' && result.role === 'master' ? server : [],
   );
@@ -82,5 +149,11 @@ export function additionRisks({ name }: GroupConfig, probes: ReadonlyMap<ServerI
     masters.length > 1
       ? [`${masters.join(', ')} are all masters, and would refuse writes until you choose one with ts add server`]
       : [];
-  return [...unusable, ...rivals].map((risk) => `${name}: ${risk}`);
+  const unmonitored = masters
+    .filter((master) => !voters.some((voter) => hostOf(voter) === hostOf(master)))
+    .map(
+      (master) =>
+        `the master ${master} has no monitor on its host, so it could never be unfenced, and a failover would have to be forced`,
+    );
+  return [...unusable, ...rivals, ...unmonitored].map((risk) => `${name}: ${risk}`);
 }

@@ -41,7 +41,7 @@ import type { Cluster } from './cluster.js';
 import { discoverGroup } from './discovery.js';
 import type { HostReports } from './host-reports.js';
 import { RemovalPauses } from './removal-pauses.js';
-import { additionRisks, awaitLateServers, changeRisks } from './change-risks.js';
+import { additionRisks, awaitLateServers, changeRisks, departureRisks } from './change-risks.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
@@ -144,6 +144,12 @@ export class ClusterController implements ClusterControl {
     const inForce = await this.#awaitHosts(next.number);
     const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
     return { done: true, revision: next.number, changes, warnings, text };
+  }
+
+  departureRisks(group: string, host: string): readonly string[] {
+    const { local } = this.#options;
+    const [snapshot, config] = [local.snapshot(group), local.config().groups.find(({ name }) => name === group)];
+    return snapshot === undefined || config === undefined ? [] : departureRisks(snapshot, config, host);
   }
 
   access(): AccessPolicy {

@@ -39,6 +39,7 @@ import type { GroupBuilder } from './build-group.js';
 import { Applier } from './applier.js';
 import { ClusterController } from './cluster-control.js';
 import { Cluster } from './cluster.js';
+import { guaranteesOf } from './guarantees.js';
 import { HostReports } from './host-reports.js';
 import { CoreHost } from './core-host.js';
 import type { CoreLoopOptions } from './core-loop.js';
@@ -597,6 +598,12 @@ export class Daemon {
     );
   }
 
+  #guarantees(snapshot: GroupSnapshot): ReturnType<Supervisor['guarantees']> {
+    const [config, forecast] = [this.#applier.settings(snapshot.group), this.#groups.get(snapshot.group)?.forecast()];
+    const isInPod = this.config().kubernetes !== undefined;
+    return config === undefined ? [] : guaranteesOf({ snapshot, config, losses: forecast?.hosts ?? [], isInPod });
+  }
+
   #createSupervisor(): Supervisor {
     const { nowUnixMs, runId, version } = this.#options;
     const config = this.config();
@@ -611,6 +618,7 @@ export class Daemon {
       snapshot: (group) => this.#snapshot(group),
       clientMaster: (group) => this.#groups.get(group)?.clientMaster() ?? null,
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
+      guarantees: (snapshot) => this.#guarantees(snapshot),
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],

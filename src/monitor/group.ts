@@ -9,6 +9,7 @@ import {
   isReadyToStop,
   followsFormerGroup,
   finalWatchdogCommand,
+  hostOf,
   MAX_CONCERNS,
   previewOf,
   requiredReplicas,
@@ -38,7 +39,7 @@ import type {
 } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
-import type { Watchdog } from '../host/fence/watchdog.js';
+import { armedAmong, type Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import { GroupCheckpoint } from './checkpoint.js';
@@ -244,7 +245,7 @@ export class LedGroup implements Group {
     if (result.kind === 'answered' && followsFormerGroup(this.#state, server, result)) void reached.leave?.(timeoutMs);
     const seen = this.#options.fencer.completeProbe(server, result);
     this.#options.powerFence?.maybeCheck(server);
-    this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen) });
+    this.feed({ kind: 'probed', server, result: this.#withSafeguards(server, this.#withConcerns(server, seen)) });
   }
 
   async #inspect(server: ServerId): Promise<void> {
@@ -264,6 +265,20 @@ export class LedGroup implements Group {
     const needed = watchdogs.filter(({ isDevice }) => !isDevice);
     const isLost = needed.length > 0 && needed.every((watchdog) => watchdog.isBroken());
     return { ...result, concerns, watchdog: isLost ? 'lost' : 'failing' };
+  }
+
+  /** The evidence for the guarantees, which reaches the other monitors with this one's view of its local server. */
+  #withSafeguards(server: ServerId, result: ProbeResult): ProbeResult {
+    if (result.kind !== 'answered' || hostOf(server) !== hostOf(this.#state.config.self)) return result;
+    const { watchdogs = [], powerFence, fencer } = this.#options;
+    const safeguards = {
+      watchdog: result.role === 'master' ? armedAmong(watchdogs) : undefined,
+      startsClosed: fencer.startsClosed(server),
+      hasUnixSocket: result.hasUnixSocket,
+      waitsFor: result.waitsFor,
+      ...((powerFence?.concerns(server).length ?? 0) > 0 && { hasPowerFenceFailed: true as const }),
+    };
+    return { ...result, safeguards };
   }
 
   async #moveAddress(

@@ -152,10 +152,17 @@ export async function requestAddMember(
   return (await client.change('POST', `${groupPath(group)}/members/add`, { body, read: doneDocumentSchema })).text;
 }
 
-export async function requestRemoveMember(client: MonitorClient, group: string, host: string): Promise<string> {
-  return (
-    await client.change('POST', `${groupPath(group)}/members/remove`, { body: { host }, read: doneDocumentSchema })
-  ).text;
+export async function requestRemoveMember(
+  client: MonitorClient,
+  group: string,
+  body: { readonly host: string; readonly force: boolean },
+): Promise<string> {
+  return (await client.change('POST', `${groupPath(group)}/members/remove`, { body, read: doneDocumentSchema })).text;
+}
+
+/** Rejects with E_UNSAFE if the removal would end a guarantee. */
+export async function checkRemoval(client: MonitorClient, group: string, host: string): Promise<void> {
+  await client.get(`${groupPath(group)}/members/removal?host=${encodeURIComponent(host)}`, factDocumentSchema);
 }
 
 export function groupPath(group: string): string {

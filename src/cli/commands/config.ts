@@ -4,7 +4,7 @@ import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Definition, type Entry
 
 const CHANGE = {
   '--reason <text>': 'record a reason in the history',
-  '--force': 'accept a change that would stop writes or lose a quorum',
+  '--force': 'accept a change that would stop writes or end a guarantee',
   ...DRY_RUN,
   ...JSON_OUTPUT,
 };

@@ -15,6 +15,8 @@ import { renderDone, renderJson } from '../terminal/json-output.js';
 export interface GroupChange {
   /** Completes "Would request to ...". Throws an AppError if the request would be refused. */
   readonly describe: (group: GroupDocument) => string;
+  /** For a dry run: lets the monitor refuse what the group document does not show. */
+  readonly rehearse?: (client: MonitorClient, group: string) => Promise<unknown>;
   /** Returns the monitor's description of the result. */
   readonly send: (client: MonitorClient, group: string) => Promise<string>;
 }
@@ -102,13 +104,15 @@ function lineOf({ group, text, error }: GroupResult): string {
   return printableLines(`${group}: ${text}${error === null ? '' : ` [${error}]`}`);
 }
 
-function applyChange(io: Io, options: ChangeOptions, { describe, send }: GroupChange): Promise<string> {
+function applyChange(io: Io, options: ChangeOptions, { describe, rehearse, send }: GroupChange): Promise<string> {
   return withMonitor(io, options, async (client) => {
     const name = await resolveGroup(client, options.group);
     if (options.dryRun !== true) return send(client, name);
     const group = await fetchGroup(client, name);
     const nonMember = group.notes.find(({ kind }) => kind === 'not-member');
     if (nonMember !== undefined) throw new AppError('E_NOT_MEMBER', nonMember.text);
-    return printable(`Would request to ${describe(group)}. The monitors may still refuse.`);
+    const request = describe(group);
+    await rehearse?.(client, name);
+    return printable(`Would request to ${request}. The monitors may still refuse.`);
   });
 }

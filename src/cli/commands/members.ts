@@ -4,8 +4,9 @@
 import { AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
+import type { MonitorClient } from '../client/monitor-client.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
-import { fetchGroup, requestAddMember, requestRemoveMember, requireQuorum } from '../client/requests.js';
+import { checkRemoval, fetchGroup, requestAddMember, requestRemoveMember, requireQuorum } from '../client/requests.js';
 import { isWatched, type GroupDocument } from '../../api/group.js';
 import { awaitSync } from './await-sync.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
@@ -50,7 +51,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<address>',
         summary: 'remove a host or an arbiter',
         example: 'remove host 10.0.0.7',
-        options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
+        options: { ...GROUP, '--force': 'accept that a guarantee ends', ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         completes: 'servers',
         run: removeHost,
@@ -102,22 +103,35 @@ function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: C
   });
 }
 
-async function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
+async function removeHost(
+  io: Io,
+  options: ChangeOptions & { readonly force?: boolean | undefined },
+  address: string,
+): Promise<number> {
+  const body = { host: address, force: options.force === true };
   const { host } = parseAddress(address);
   const isHost = await isInCluster(io, options, host);
   const watched = new WatchedMembers(io, options);
+  const rehearse = async (client: MonitorClient, group: string) => {
+    if (!body.force) await checkRemoval(client, group, address);
+  };
   const led: GroupChange = {
     describe(group) {
       requireQuorum(group);
       refuseMaster(group, host);
       return `remove ${address} from ${group.group}${isMember(group, host) ? '' : ', of which it is not a member'}`;
     },
-    send: (client, group) => requestRemoveMember(client, group, address),
+    send: (client, group) => requestRemoveMember(client, group, body),
+    rehearse,
   };
   return changeCluster(io, options, {
     async check(groups) {
       checkDeparture(groups, address, isHost);
       await watched.checkDeparture(groups, host);
+      const left = groups.filter((group) => !isWatched(group) && isMember(group, host));
+      await withMonitor(io, options, async (client) => {
+        for (const { group } of left) await rehearse(client, group);
+      });
     },
     changeOf(group, isOnly) {
       if (!isWatched(group)) return isLeaving(group, host, { isOnly, isHost }) ? led : NOT_A_MEMBER;
@@ -151,7 +165,8 @@ async function replaceHost(
       const addition = planReplacement(await fetchGroup(client, name), oldHost, next);
       if (addition !== null) await requestAddMember(client, name, addition);
       await awaitSync({ io, client, name, timeoutMs }, ({ host }) => host === newHost);
-      return requestRemoveMember(client, name, former);
+      // The group ends as redundant as it began.
+      return requestRemoveMember(client, name, { host: former, force: true });
     },
   };
   return changeCluster(io, options, {

@@ -80,7 +80,9 @@ function checkVoters({ monitors }: GroupDocument, { added, removed }: OrderPlan,
     const message = `the list would remove ${namesOf(removed).join(', ')}, ${effect}; nothing was changed`;
     throw new AppError(code, message, { hint: [keepAll, ...steps].join('\n') });
   };
-  const removals = removed.map(({ server, host }) => `To remove ${server} nevertheless: ts remove host ${host}`);
+  const removals = removed.map(
+    ({ server, host }) => `To remove ${server} nevertheless: ts remove host ${host} --force`,
+  );
   if (voters.length - staying.length >= majorityOf(voters.length))
     refuse('E_MISSING_SERVER', 'the majority of the voters', removals);
   if (staying.length + joining < Math.min(MIN_VOTERS, voters.length))

@@ -98,8 +98,10 @@ async function changeMembers(progress: Progress, plan: OrderPlan, addresses: rea
   }
   await awaitSync(progress, (server) => isAwaited(server, plan));
   await checkNewMaster(progress, addresses);
+  // With a new server for each old one, the group ends as redundant as it began.
+  const force = plan.added.length >= plan.removed.length;
   for (const { server, host } of plan.removed) {
-    await retry(io, WHILE_BUSY, () => requestRemoveMember(client, name, server));
+    await retry(io, WHILE_BUSY, () => requestRemoveMember(client, name, { host: server, force }));
     if (isOnlyGroup) await retry(io, WHILE_BUSY, () => requestHosts(client, 'remove', host));
     report(`Removed ${server}. If that server is running, stop it.`);
   }

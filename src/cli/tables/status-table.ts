@@ -11,6 +11,7 @@ import { withLocalTimes } from '../../platform/values/times.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';
 import { formatAge } from './age.js';
+import { guaranteeLines } from './guarantee-lines.js';
 import { stateColor } from './state-color.js';
 import { layOutTable, type Cell, type TableLines } from './text-table.js';
 
@@ -39,6 +40,7 @@ export function renderStatus(status: StatusDocument, style: Required<Style>, now
     ],
     rows.length === 0 ? [] : [...head, ...rows.flat()],
     counts.length > 0 ? wrapText(`Not shown: ${counts.join(', ')}. To list them: ts status --all`, style.width) : [],
+    guaranteeLines(status.groups, style, isAll),
     [...hostLines(status, style), ...versionLines(status, style)],
   ];
   return parts.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');

@@ -73,6 +73,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   acknowledgements?(values: ValuesOf<Keys>): number;
   /** Whether a master that has too few replicas stops waiting for acknowledgements. */
   continuesAlone?(values: ValuesOf<Keys>): boolean;
+  /** A shared server setting under which acknowledged writes can vanish unnoticed, such as `fsync is off`; else null. */
+  unsafeSetting?(values: ValuesOf<Keys>): string | null;
   /** The servers whose acknowledgements do not count. */
   neverSynchronous?(values: ValuesOf<Keys>): readonly string[];
   /** Any responding server may become the first master. Otherwise the operator chooses among several. */

@@ -171,7 +171,9 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
-    return isAudited ? withFindings(result) : result;
+    const report =
+      options.profiles.get(server)?.hasUnixSocket === true ? { ...result, hasUnixSocket: true as const } : result;
+    return isAudited ? withFindings(report) : report;
   };
 }
 

@@ -1,7 +1,7 @@
 // Drives the watchdogs that stop a master whose monitor has died or hung: the packet filter (bin/quorate-block) drops
 // its traffic, a guard (guard-program.ts) fences it, and the device (bin/quorate-watchdog) resets the host. All take the
 // same commands, which come from sentinel/fencing/guard.ts.
-import type { Concern, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
+import type { Concern, Safeguards, ServerId, WatchdogCommand } from '../../../sentinel/index.js';
 import { leadOf } from '../../engines/contract/guard.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
@@ -98,6 +98,10 @@ export class Watchdog {
     return isArmed && this.#options.program.device === undefined;
   }
 
+  isGuard(): boolean {
+    return this.#options.program instanceof GuardProgram;
+  }
+
   /** Empty if the watchdog works. */
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];
@@ -169,6 +173,13 @@ export class Watchdog {
 export function whyUnguarded(watchdogs: readonly Watchdog[]): string | null {
   const problems = watchdogs.filter(({ isDevice }) => !isDevice).map((watchdog) => watchdog.whyNotArmed());
   return problems.includes(null) ? null : (problems[0] ?? null);
+}
+
+/** What would stop the server if this monitor died now. */
+export function armedAmong(watchdogs: readonly Watchdog[]): Safeguards['watchdog'] {
+  const armed = watchdogs.filter((each) => each.whyNotArmed() === null);
+  if (armed.some((each) => each.isGuard())) return 'guard';
+  return armed.some((each) => each.isFiltering()) ? 'filter' : undefined;
 }
 
 function untilOf(command: WatchdogCommand | null): number {

@@ -119,6 +119,15 @@ const view: z.ZodMiniType<View> = z.object({
   activity: z.optional(
     z.enum(['saving', 'shutting-down', 'loading', 'slow-command', 'unknown', 'suspended', 'killed']),
   ),
+  safeguards: z.optional(
+    z.object({
+      watchdog: z.optional(z.enum(['filter', 'guard'])),
+      startsClosed: z.optional(z.boolean()),
+      hasUnixSocket: z.optional(z.literal(true)),
+      waitsFor: z.optional(count),
+      hasPowerFenceFailed: z.optional(z.literal(true)),
+    }),
+  ),
   concerns: z.optional(
     z
       .array(

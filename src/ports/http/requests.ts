@@ -288,6 +288,16 @@ export function hostChange(
 
 const FLAG_ERROR = 'must be true or false';
 
+export const removeMemberBody = {
+  schema: z.strictObject({
+    /** The host. */
+    host: addressField,
+    /** Accepts a removal that would end a guarantee. */
+    force: z.prefault(z.boolean(FLAG_ERROR), false),
+  }),
+  example: '{"host": "10.0.0.7"}',
+};
+
 export const configBody = {
   schema: z.strictObject({
     /** The revision from which `configuration` was derived. If another one is in force, the result is `E_CONFLICT`. */
@@ -296,7 +306,7 @@ export const configBody = {
     configuration: z.looseObject({}, 'must be an object'),
     /** For the history. One line of at most 256 characters. */
     reason: z.prefault(lineField(0, 256), ''),
-    /** Accepts a change that would stop writes or lose a quorum. */
+    /** Accepts a change that would stop writes or end a guarantee. */
     force: z.prefault(z.boolean(FLAG_ERROR), false),
     /** Validates the change on all reachable hosts, but does not store it. */
     dry_run: z.prefault(z.boolean(FLAG_ERROR), false),
@@ -516,6 +526,10 @@ export function limitOf(request: Request): number {
 export const STREAM_QUERY = {
   [AUTHORIZATION_QUERY]: 'A signed `Authorization` header, for browsers. The signed path has no query.',
 };
+
+export function queriedHost(request: Request): string {
+  return parseBody(hostBody, Object.fromEntries(queryOf(request))).host;
+}
 
 export const PREVIEW_QUERY = {
   order: 'Previews `PUT .../order` with these comma-separated servers.',

@@ -28,6 +28,7 @@ import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../
 import { whyDocumentSchema } from '../../api/why.js';
 import type { AccessChange } from '../../config/cluster/access.js';
 import { afterScan } from '../../net/client-limits/group-scan.js';
+import { parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
@@ -58,9 +59,11 @@ import {
   orderChange,
   pauseBody,
   previewedChange,
+  queriedHost,
   rebalanceBody,
   releaseBody,
   removeChange,
+  removeMemberBody,
   resolveServer,
   restoreBody,
   revokeKeyBody,
@@ -336,10 +339,25 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/members/remove',
     permission: 'admin',
-    summary: 'Removes a host.',
-    body: hostBody,
+    summary: 'Removes a host. Returns `E_UNSAFE` if that would end a guarantee.',
+    body: removeMemberBody,
     response: doneDocumentSchema,
-    handle: (call, body) => submit(call, removeChange(body, call.snapshot)),
+    handle: async (call, body) => {
+      if (!body.force) requireDispensable(call, body.host);
+      return submit(call, removeChange(body, call.snapshot));
+    },
+  }),
+  groupRoute({
+    method: 'GET',
+    path: '/members/removal',
+    permission: 'read',
+    summary: 'Returns `E_UNSAFE` if the removal of a host would end a guarantee.',
+    query: { host: 'The host.' },
+    response: factDocumentSchema,
+    handle: (call) => {
+      requireDispensable(call, queriedHost(call.request));
+      return { kind: 'dispensable', text: 'The removal would end no guarantee.' };
+    },
   }),
   groupRoute({
     method: 'POST',
@@ -705,6 +723,14 @@ async function previewChange({ supervisor, caches, group, snapshot, request }: G
 
 async function submit({ supervisor, group }: GroupCall, change: Change): Promise<DoneDocument> {
   return resultOf(await supervisor.request(group, change));
+}
+
+function requireDispensable({ supervisor, group }: GroupCall, address: string): void {
+  const risks = supervisor.cluster.departureRisks(group, parseAddress(address).host);
+  if (risks.length === 0) return;
+  throw new AppError('E_UNSAFE', risks.join('\n'), {
+    hint: 'Add another host first. To accept this instead, use the command "remove host" with --force.',
+  });
 }
 
 function resultOf(answer: Answer): DoneDocument {

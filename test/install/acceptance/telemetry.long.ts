@@ -152,7 +152,7 @@ describe('three telemetry servers', function () {
   });
 
   it('add a listed host that is in the cluster, but not in the group', async () => {
-    await ts01.run('ts remove host 10.0.0.8 --group telemetry');
+    await ts01.run('ts remove host 10.0.0.8 --group telemetry --force');
     await ts02.run('ts add server 10.0.0.5 10.0.0.6 10.0.0.8');
     expect(await ts04.until('ts show server')).to.match(/^10\.0\.0\.8 +replica +10\.0\.0\.5 +- +ok /m);
   });

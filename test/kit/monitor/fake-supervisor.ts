@@ -57,6 +57,7 @@ export function createFakeSupervisor(
     snapshot: find,
     clientMaster: (group) => find(group)?.clientMaster ?? null,
     forecast: () => null,
+    guarantees: () => [],
     preview: () => ({ kind: 'answered', outcome: { kind: 'noMaster' } }),
     cautions: async () => [],
     settings: (group) => (find(group) === undefined ? undefined : SETTINGS),
@@ -107,6 +108,7 @@ export function createFakeSupervisor(
         text: 'Done.',
       }),
       discover: async (name, master) => ({ name, servers: [master] }),
+      departureRisks: () => [],
       changeHosts: async (change) => {
         fake.clusterRequests.push(change);
         return { isDone: true, text: 'The cluster has its hosts.' };

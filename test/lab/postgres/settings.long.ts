@@ -79,7 +79,7 @@ describe('the shared settings of PostgreSQL', () => {
     const [remote, near] = lab.others(master);
     // As the master, the other one would have no synchronous standby, and its commits would wait.
     await succeedOn(master, 'config', 'set', 'never_promote', `[${near.address}]`);
-    await set('never_synchronous', `[${remote.address}]`);
+    await succeedOn(master, 'config', 'set', 'postgres.never_synchronous', `[${remote.address}]`, '--force');
     const counted = "select string_agg(application_name, ' ') from pg_stat_replication where sync_state = 'quorum'";
     await waitFor('one synchronous standby', async () => firstValue(await master.server.sql(counted)) === near.name);
     expect((await tsOn(master, 'restart', near.address, '--dry-run')).stderr).to.contain('E_UNSAFE');

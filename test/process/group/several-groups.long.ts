@@ -57,7 +57,7 @@ describe('a cluster of two led groups and a watched one', () => {
     const serversOf = async (): Promise<number | undefined> =>
       (await fleet.order(1, 'print', 'haproxy', '--group', 'telemetry')).match(/^ +server /gm)?.length;
     expect(await serversOf()).to.equal(6);
-    await fleet.order(1, 'remove', 'host', fleet.address(3), '--group', 'telemetry');
+    await fleet.order(1, 'remove', 'host', fleet.address(3), '--group', 'telemetry', '--force');
     await waitFor('two listeners with two servers each', async () => (await serversOf()) === 4);
     const { said } = await fleet.ts(1, 'check', 'access', fleet.address(3), '--group', 'telemetry');
     expect(said).to.include('routes to a server that is not in this group');

@@ -33,7 +33,7 @@ describe('the number of healthy replicas that a master needs', () => {
     await awaitMinimum(1);
     await site.waitFor('a server that follows nobody', () => site.server(4).role === 'master');
     expect(site.server(4).isFenced).to.equal(true);
-    await site.run(1, 'remove', 'host', site.address(3));
+    await site.run(1, 'remove', 'host', site.address(3), '--force');
     await awaitMinimum(0);
   });
 });

@@ -1,10 +1,11 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
-import type { GroupSnapshot } from '../../../sentinel/index.js';
-import { awaitLateServers, changeRisks } from '../../../src/monitor/change-risks.js';
+import { healthyReport, type GroupSnapshot } from '../../../sentinel/index.js';
+import { additionRisks, awaitLateServers, changeRisks, departureRisks } from '../../../src/monitor/change-risks.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
-import { HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
+import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
 import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../kit/worlds/lab.js';
 
 describe('the risks of removing a group', () => {
   const lease = { isOn: true, localMonitor: HOSTS[0] ?? null, heldMs: 4000, promises: [] };
@@ -38,6 +39,89 @@ describe('a change of the setting watchdog', () => {
   it('is a risk only if it switches the watchdog off', () => {
     expect(risksOf(true, false).join()).to.include('ts failover --force');
     expect([risksOf(false, true), risksOf(false, false)]).to.deep.equal([[], []]);
+  });
+});
+
+describe('a change of settings', () => {
+  const postgres = (keys: object) => ({
+    engine: 'postgres',
+    auth: { user: 'quorate', password: 'x' },
+    postgres: { data_dir: '/pg', bin_dir: '/bin', ...keys },
+  });
+  const [SYNC, POWER] = [
+    { acknowledgements: 1 },
+    { power_fence: { command: ['/off', '{host}'], check: ['/on', '{host}'] } },
+  ];
+  const [TWO, ALWAYS, DATA] = ['never two masters', 'always a master', 'no silent data loss'];
+  const groupWith = (keys: object) => sampleHostFile([{ ...TELEMETRY, ...keys }]).config.groups[0]!;
+
+  for (const [what, from, to, ended] of [
+    ['no watchdog', {}, { watchdog: false }, [TWO, ALWAYS]],
+    ['no watchdog beside a power fence', POWER, { ...POWER, watchdog: false }, [TWO]],
+    ['a quorum of all monitors', {}, { quorum: 3 }, [ALWAYS]],
+    ['a quorum of a majority', {}, { quorum: 2 }, []],
+    ['never promoting any replica', {}, { never_promote: ADDRESSES.slice(1) }, [ALWAYS]],
+    ['never promoting one replica', {}, { never_promote: ADDRESSES.slice(2) }, []],
+    ['a minimum of all replicas', {}, { min_healthy_replicas: 2 }, [ALWAYS]],
+    ['another timeout, after a guarantee has ended', { quorum: 3 }, { quorum: 3, down_after: '9s' }, []],
+    ['synchronous replication', postgres({}), postgres(SYNC), []],
+    ['acknowledgements from all replicas', postgres(SYNC), postgres({ acknowledgements: 2 }), [ALWAYS]],
+    ['asynchronous replication', postgres(SYNC), postgres({}), [DATA]],
+    ['continuing alone', postgres(SYNC), postgres({ ...SYNC, when_alone: 'continue' }), [DATA]],
+    [
+      'commits that do not wait',
+      postgres(SYNC),
+      postgres({ ...SYNC, parameters: { synchronous_commit: 'local' } }),
+      [DATA],
+    ],
+    ['the same, in an asynchronous group', postgres({}), postgres({ parameters: { synchronous_commit: 'off' } }), []],
+    ['no fsync', postgres({}), postgres({ parameters: { fsync: false } }), [DATA]],
+  ] as const) {
+    it(`to ${what} ends ${ended.join(' and ') || 'no guarantee'}`, () => {
+      const before = groupWith(from);
+      const risks = changeRisks(sampleSnapshot({ order: before.servers }), before, groupWith(to));
+      expect(risks.map((risk) => /ends the guarantee "(.*?)"/.exec(risk)?.[1])).to.deep.equal(ended);
+    });
+  }
+});
+
+describe('the removal of a host', () => {
+  const group = sampleHostFile().config.groups[0]!;
+  const monitorsOn = (hosts: readonly number[], absent = 0) =>
+    hosts.map((n) => sampleMonitor({ monitor: M(n), isLive: n !== absent }));
+  const [THREE, FOUR] = [
+    [5, 6, 7],
+    [5, 6, 7, 8],
+  ];
+
+  for (const [what, servers, monitors, host, reason] of [
+    ['one of three', THREE, monitorsOn(THREE), 7, '2 of 2 monitors must vote'],
+    ['a dead one of three', THREE, monitorsOn(THREE, 7), 7, '2 of 2 monitors must vote'],
+    ['one of four', FOUR, monitorsOn(FOUR), 8, null],
+    ['a live one of five, while another is dead', THREE, monitorsOn([...FOUR, 9], 8), 9, '3 of 4 monitors must vote'],
+    ['the only replica', [5, 6], monitorsOn(FOUR), 6, 'no server could replace the master'],
+    ['the only replica that has a monitor', THREE, monitorsOn([5, 6, 8, 9]), 6, 'no server could replace the master'],
+    ['a stranger', THREE, monitorsOn(THREE), 9, null],
+    ['the master, which is refused anyway,', THREE, monitorsOn(THREE), 5, null],
+  ] as const) {
+    it(`that is ${what} ends ${reason === null ? 'no guarantee' : '"always a master"'}`, () => {
+      const risks = departureRisks(
+        sampleSnapshot({ order: servers.map((n) => S(n)), monitors }),
+        group,
+        `10.0.0.${host}`,
+      );
+      if (reason === null) expect(risks).to.deep.equal([]);
+      else expect(risks.join()).to.include('"always a master"').and.include(reason);
+    });
+  }
+});
+
+describe('the addition of a group', () => {
+  it('is a risk if its master has no monitor', () => {
+    const risksOf = (n: number) =>
+      additionRisks(sampleHostFile().config.groups[0]!, new Map([[S(n), healthyReport('a', null)]]));
+    expect(risksOf(5)).to.deep.equal([]);
+    expect(risksOf(8).join()).to.include('has no monitor on its host');
   });
 });
 

@@ -13,6 +13,18 @@ const NO_GATE: LineCoprocess = {
   close: () => Promise.resolve(),
 };
 
+/** Guards every port, and finds each server opened already. */
+const OPEN_GATE: LineCoprocess = {
+  ask: (request) => {
+    const [verb, ...ports] = request.split(' ');
+    return Promise.resolve({
+      isAnswered: true,
+      line: verb === 'retain' ? 'done ' : ports.map(() => 'done open').join('\t'),
+    });
+  },
+  close: () => Promise.resolve(),
+};
+
 /** The programs of one monitor. Their effects outlast it, as those in the kernel do. Uptime is the virtual time. */
 export function openPrograms(owner: SimulatedProcess, servers: Servers): CoprocessPool {
   const filter: LineCoprocess = {
@@ -20,7 +32,7 @@ export function openPrograms(owner: SimulatedProcess, servers: Servers): Coproce
     close: () => Promise.resolve(),
   };
   return (name) => {
-    if (name === 'quorate-gate') return NO_GATE;
+    if (name === 'quorate-gate') return servers.hasGate ? OPEN_GATE : NO_GATE;
     if (name !== 'quorate-block') throw new Error(`the simulator has no model of ${name}`);
     return filter;
   };

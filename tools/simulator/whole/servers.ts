@@ -13,6 +13,8 @@ export class Servers {
   readonly members = new Map<ServerId, readonly ServerId[]>();
   /** By server: until when the watchdog admits its own monitor without a lease. */
   readonly admittedUntilMs = new Map<ServerId, number>();
+  /** Whether the monitors that start from now on find a gate on their hosts. */
+  hasGate = false;
   readonly #medium: Medium;
   readonly #servers = new Map<ServerId, ModelServer>();
   readonly #exitListeners = new Map<ServerId, Set<() => void>>();

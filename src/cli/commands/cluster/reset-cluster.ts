@@ -173,7 +173,7 @@ async function removeGone(
     for (const host of goneHosts(group)) {
       // The host may have recovered in the meantime.
       const isStillGone = (await fetchGroups(client, group.group)).flatMap(goneHosts).includes(host);
-      if (isStillGone) log(prefixOf(group) + (await requestRemoveMember(client, group.group, host)));
+      if (isStillGone) log(prefixOf(group) + (await requestRemoveMember(client, group.group, { host, force: true })));
     }
   }
   return true;

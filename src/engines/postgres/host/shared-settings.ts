@@ -66,6 +66,17 @@ function refusalOf(name: string, value: unknown): { problem: string; hint: strin
   return isTooLow ? { problem: `has too low a value for ${name}`, hint: `at least ${min ?? 'replica'}` } : null;
 }
 
+/** PostgreSQL accepts any unique prefix of a Boolean. */
+const OFF = /^(?:off?|f(?:a(?:l(?:se?)?)?)?|no?|0)$/i;
+
+/** The parameter under which acknowledged commits can be lost without a trace; null if there is none. */
+export function unsafeParameter(parameters: ParameterValues, acknowledgements: number): string | null {
+  const { fsync = 'on', synchronous_commit: commit = 'on' } = parameters;
+  if (OFF.test(fsync)) return 'fsync is off';
+  const isUnconfirmed = acknowledgements > 0 && (OFF.test(commit) || commit.toLowerCase() === 'local');
+  return isUnconfirmed ? `synchronous_commit is ${commit}` : null;
+}
+
 const NAMES = String.raw`\+?[\w$.-]+(?:,\+?[\w$.-]+)*`;
 const RULE = new RegExp(
   String.raw`^(host|hostssl|hostnossl) ${NAMES} ${NAMES} (\S+) (?:scram-sha-256|md5|reject|(cert|(?:scram-sha-256|md5) clientcert=verify-(?:ca|full)))$`,
