@@ -109,13 +109,10 @@ describe('quorated in place of redis-sentinel', () => {
   beforeEach(() => void (site = new SentinelSite()));
   afterEach(() => site.close());
 
-  it('fails over if three monitors share one address with the master, so that it has no local monitor @long', async () => {
-    await site.migrate((n) => ({ address: site.address(1), port: 26378 + n }));
-    await site.server(1).kill('SIGKILL');
-    await waitFor('another master', async () => /5\.[23]:6379/.test(await site.master(3)), 15_000);
-    await site.waitForAddress(await site.master(3));
-    await site.server(1).restart();
-    await site.waitForAcquaintance();
+  it('leaves the master writable, and says what is missing, if three monitors share its address @long', async () => {
+    await site.replaceSentinels((n) => ({ address: site.address(1), port: 26378 + n }));
+    await site.waitFor('the advice', 3, (group) => JSON.stringify(group.notes).includes('Run one monitor on its host'));
+    expect(await site.server(1).call('SET', 'key', 'value')).to.equal('OK');
   });
 
   it('refuses a sentinel.conf, and explains how to convert it', async () => {

@@ -41,6 +41,11 @@ export class SentinelSite extends Site {
 
   /** Follows the migration guide: runs three Sentinels, converts their files, stops them all, and starts quorated. */
   async migrate(endpointOf = (n: number): Endpoint => ({ address: this.address(n), port: 26379 })): Promise<void> {
+    await this.replaceSentinels(endpointOf);
+    await this.waitFor('a master that accepts writes', 1, ({ state }) => state === 'ok');
+  }
+
+  async replaceSentinels(endpointOf: (n: number) => Endpoint): Promise<void> {
     const hosts = ALL.map((n) => ({ n, conf: this.writeConf(n, endpointOf(n)) }));
     await this.startServers();
     for (const { n, conf } of hosts) await this.launch(n, '/usr/bin/env', ['redis-sentinel', conf]);
@@ -63,7 +68,6 @@ export class SentinelSite extends Site {
       const countsAll = async () => String(await this.ask(n, 'SENTINEL', 'CKQUORUM', GROUP)).startsWith('OK 3 ');
       await waitFor(`three voters, by monitor ${n}`, countsAll);
     }
-    await this.waitFor('a master that accepts writes', 1, ({ state }) => state === 'ok');
   }
 
   async ask(n: number, ...command: [string, ...string[]]): Promise<unknown> {
