@@ -3,7 +3,9 @@
 
 import type { GroupState } from '../../../sentinel/index.js';
 import type { Cluster, Observer } from '../model/cluster.js';
+import { isAwake, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
+import { localMonitorOf } from '../model/voters.js';
 
 export type Assumption = 'forced-takeover' | 'watchdog-bypassed';
 
@@ -11,6 +13,9 @@ export interface Assumptions {
   readonly observer: Observer;
   brokenFor(server: ModelServer): Assumption | null;
 }
+
+/** How long a monitor may take to begin a fence after it has started or resumed, or after a fence has failed. */
+const REACTION_MS = 100;
 
 export function trackAssumptions(cluster: Cluster): Assumptions {
   /** The masters without a watchdog that an operator has declared stopped, until they really are. */
@@ -20,8 +25,19 @@ export function trackAssumptions(cluster: Cluster): Assumptions {
     if (server !== undefined && phase === 'promoting' && forced !== undefined && isDisarmed === true)
       overridden.add(server);
   };
+  /** When each monitor's latest fence times out, unless it has unfenced its server since. */
+  const fencingUntilMs = new Map<Host, number>();
+  const cannotFence = (host: Host): boolean => {
+    const sinceMs = Math.max(host.awakeSinceMs, fencingUntilMs.get(host) ?? 0);
+    return !isAwake(host) || cluster.scheduler.now <= sinceMs + REACTION_MS + host.busyMs;
+  };
   return {
     observer: {
+      onEffect: (host, effect) => {
+        if (effect.kind === 'unfence') fencingUntilMs.delete(host);
+        if (effect.kind === 'fence')
+          fencingUntilMs.set(host, cluster.scheduler.now + effect.timeoutMs / host.clock.rate);
+      },
       onStored: (_host, { groupState }) => void (groupState !== null && onGroupState(groupState)),
       afterEvent: () => {
         for (const server of overridden)
@@ -30,7 +46,9 @@ export function trackAssumptions(cluster: Cluster): Assumptions {
     },
     brokenFor: (server) => {
       if (overridden.has(server)) return 'forced-takeover';
-      return cluster.watchdog === 'bypassed' && server.now >= server.guardedUntilMs ? 'watchdog-bypassed' : null;
+      if (cluster.watchdog !== 'bypassed' || server.now < server.guardedUntilMs) return null;
+      const host = localMonitorOf(cluster, server);
+      return host === null || cannotFence(host) ? 'watchdog-bypassed' : null;
     },
   };
 }

@@ -29,6 +29,7 @@ export function watchLeases(cluster: Cluster): Observer {
       if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from) promises.delete(to.monitor);
     },
     onEffect: (host, effect) => {
+      assumptions.observer.onEffect?.(host, effect);
       if (effect.kind === 'claimVirtualAddress') {
         const atMs = fencedAtMs(cluster, host, effect.untilMs);
         if (!isCovered(cluster, { localMonitor: host, atMs, promises, electorates, longest }))

@@ -267,6 +267,17 @@ describe('the writer and lease checkers', () => {
     expect(() => world.run(5000)).to.throw('accept writes at the same time');
   });
 
+  it('detect a missing fence where clients bypass the watchdog, if the local monitor could have fenced', () => {
+    const cutOff = (...rules: readonly 'fence-before-lease-ends'[]): World => {
+      const world = healthyWorld([watchLeases], { watchdog: 'bypassed', sabotage: new Set(rules) });
+      world.network.cut(5);
+      world.run(1500);
+      return world;
+    };
+    expect(cutOff().excused.counts).to.deep.equal({});
+    expect(() => cutOff('fence-before-lease-ends')).to.throw('no majority has promised it a lease');
+  });
+
   for (const [holders, isAccepted] of [
     [[5], false],
     [[5, 6], true],
