@@ -2,7 +2,10 @@ import { expect } from 'chai';
 import { beginSmallWorld } from '../../../tools/simulator/exhaustive/initial-world.js';
 import { explore, type Exploration } from '../../../tools/simulator/exhaustive/explore.js';
 import { runExhaustively } from '../../../tools/simulator/exhaustive/plans.js';
+import { isWritable } from '../../../tools/simulator/exhaustive/small-server.js';
+import { transitionsOf } from '../../../tools/simulator/exhaustive/transitions.js';
 import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import { S } from '../../kit/worlds/lab.js';
 
 describe('a run through all interleavings', () => {
   it('visits every state of a world whose master is cut off, and finds no violation', () => {
@@ -15,6 +18,18 @@ describe('a run through all interleavings', () => {
     const found = go('kill', { faultBudget: { crashes: 1, delays: 1 }, budget: 2000 });
     expect(found).to.include({ isComplete: false, violation: null, states: found.states });
     expect(found.states).to.be.within(2000, 2100);
+  });
+
+  it('reaches a new master whose promotion the leader has delegated', () => {
+    const initial = beginSmallWorld('switchover', new Set(), { crashes: 0, delays: 0 });
+    const path: string[] = [];
+    let { world } = initial;
+    while (![...world.servers.values()].some((server) => server.id === S(6) && isWritable(server, world.now))) {
+      const { label, make } = transitionsOf(world, initial.configs)[0] ?? expect.fail(path.join('\n'));
+      path.push(label);
+      world = make();
+    }
+    expect(path.join('\n')).to.match(/ actionRequest\n[^]* completes promote [^]* actionResult\n/);
   });
 
   for (const [rules, loss, shows] of [
@@ -39,7 +54,7 @@ describe('a run through all interleavings', () => {
       onProgress: () => undefined,
     });
     expect(results.map(({ states }) => states).every((states) => states < 3000)).to.equal(true);
-    expect(results).to.have.length(6);
+    expect(results).to.have.length(7);
   });
 });
 

@@ -14,12 +14,12 @@ import {
   type GroupState,
 } from '../../../sentinel/index.js';
 import type { BreakableRule } from '../model/cluster.js';
-import { passTime, start } from './run-monitors.js';
+import { feed, passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
 
-/** How the master of a small world is lost. */
-export type Loss = 'kill' | 'cut';
+/** How the master of a small world is lost. A switchover is led by its monitor, which must delegate the promotion. */
+export type Loss = 'kill' | 'cut' | 'switchover';
 
 export interface InitialWorld {
   readonly world: SmallWorld;
@@ -63,6 +63,11 @@ export function beginSmallWorld(
 }
 
 function lose(world: SmallWorld, loss: Loss): SmallWorld {
+  const monitor = world.monitors.get(monitorOf(5));
+  if (loss === 'switchover' && monitor !== undefined) {
+    feed(world, monitor, { kind: 'requested', id: 'move', change: { kind: 'order', order: [6, 5, 7].map(serverOf) } });
+    return world;
+  }
   const master = world.servers.get(serverOf(5));
   if (loss === 'cut' || master === undefined) return { ...world, cutOff: new Set([hostOf(serverOf(5))]) };
   world.servers.set(master.id, { ...master, isUp: false });

@@ -20,6 +20,7 @@ const PLANS: readonly Plan[] = [
   { name: 'master killed, one lost message', loss: 'kill', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
   { name: 'host cut off, one crash, one delay', loss: 'cut', faultBudget: { crashes: 1, delays: 1 } },
   { name: 'master killed, one crash', loss: 'kill', faultBudget: { crashes: 1, delays: 0 } },
+  { name: 'switchover, one crash', loss: 'switchover', faultBudget: { crashes: 1, delays: 0 } },
 ];
 
 export interface PlanResult extends Exploration {

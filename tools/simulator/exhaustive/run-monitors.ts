@@ -5,17 +5,23 @@ import {
   deadline,
   endWrite,
   hostOf,
+  isLinkMessage,
+  livenessDeadline,
   pushEffects,
+  renew,
   step,
+  stepLiveness,
   takeEffects,
   tick,
   watchdogCommand,
   type CoreConfig,
   type Effect,
   type Input,
+  type LivenessInput,
   type MonitorId,
   type OutgoingEffect,
   type Performer,
+  type Requester,
   type ServerId,
   type WatchdogCommand,
 } from '../../../sentinel/index.js';
@@ -26,15 +32,38 @@ import { execute, isWritable, reportOf, type SmallAction } from './small-server.
 import type { SmallMonitor, SmallWorld } from './small-world.js';
 
 /** Messages that are delivered in every possible order. All others arrive immediately. */
-const QUEUED: ReadonlySet<string> = new Set(['voteRequest', 'vote', 'write', 'written', 'release']);
+const QUEUED: ReadonlySet<string> = new Set([
+  'voteRequest',
+  'vote',
+  'write',
+  'written',
+  'release',
+  'actionRequest',
+  'actionResult',
+]);
 
 const PROBE_MS = 2;
 
 /** Gives an input to a monitor and performs its effects. */
 export function feed(world: SmallWorld, monitor: SmallMonitor, input: Input): void {
   if (monitor.state === null) return;
+  if (input.kind === 'received' && isLinkMessage(input.message))
+    return stepLinks(world, monitor, { ...input, message: input.message });
+  if (input.kind === 'linked' || input.kind === 'unlinked') stepLinks(world, monitor, input);
   step(monitor.state, input, world.now);
   flush(world, monitor);
+}
+
+/** Like src/monitor/core-host.ts. */
+function stepLinks(world: SmallWorld, monitor: SmallMonitor, input: LivenessInput | null): void {
+  const { state } = monitor;
+  if (state === null) return;
+  for (const effect of stepLiveness(state.liveness, input, world.now)) {
+    if (effect.kind === 'send') send(world, monitor, effect);
+    else if (effect.kind === 'renewed') renew(state);
+    else tick(state, world.now);
+    if (effect.kind !== 'send') flush(world, monitor);
+  }
 }
 
 /** Starts a monitor with the record on its disk. */
@@ -52,6 +81,9 @@ export function start(world: SmallWorld, monitor: SmallMonitor, config: CoreConf
 export function passTime(world: SmallWorld): void {
   const next = [...world.monitors.values()].map((monitor) => nextMs(world, monitor));
   world.now = Math.max(world.now, Math.min(world.left.untilMs, ...next));
+  for (const monitor of world.monitors.values())
+    if (monitor.state !== null && livenessDeadline(monitor.state.liveness) <= world.now)
+      stepLinks(world, monitor, null);
   for (const monitor of world.monitors.values()) {
     for (const server of monitor.probes.splice(0)) probe(world, monitor, server);
     if (monitor.state === null || deadline(monitor.state) > world.now) continue;
@@ -62,7 +94,7 @@ export function passTime(world: SmallWorld): void {
 
 function nextMs(world: SmallWorld, { state, probes }: SmallMonitor): number {
   if (state === null) return Number.POSITIVE_INFINITY;
-  return probes.length > 0 ? world.now + PROBE_MS : deadline(state);
+  return probes.length > 0 ? world.now + PROBE_MS : Math.min(deadline(state), livenessDeadline(state.liveness));
 }
 
 /** Completes the pending disk write. */
@@ -80,7 +112,7 @@ export function endAction(world: SmallWorld, monitor: SmallMonitor): void {
   const { action } = monitor;
   if (action === null) return;
   monitor.action = null;
-  act(world, monitor, action);
+  act(world, monitor, action, action.requester);
 }
 
 export function isOpen({ cutOff }: SmallWorld, a: MonitorId | ServerId, b: MonitorId | ServerId): boolean {
@@ -133,21 +165,19 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'send':
       return send(world, monitor, effect);
     case 'promote':
-      if (!effect.isReturn) checkPromotion(world, monitor, effect);
-      monitor.action = effect;
-      return;
     case 'unfence':
     case 'follow':
     case 'saveDivergedWrites':
     case 'hold':
     case 'resume':
     case 'fence':
-      return act(world, monitor, effect);
+      return begin(world, monitor, effect, null);
+    case 'performFor':
+      return begin(world, monitor, effect.action, effect.requester);
     case 'probe':
       return void monitor.probes.push(effect.server);
     case 'inspect':
     case 'wake':
-    case 'performFor':
     case 'powerOff':
     case 'link':
     case 'unlink':
@@ -159,6 +189,13 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'event':
     case 'answer':
   }
+}
+
+/** Only a promotion takes time. `requester` is the leader that has delegated the action, if one has. */
+function begin(world: SmallWorld, monitor: SmallMonitor, action: SmallAction, requester: Requester | null): void {
+  if (action.kind !== 'promote') return act(world, monitor, action, requester);
+  if (!action.isReturn) checkPromotion(world, monitor, action);
+  monitor.action = { ...action, requester };
 }
 
 function send(world: SmallWorld, monitor: SmallMonitor, { to, message }: Extract<Effect, { kind: 'send' }>): void {
@@ -184,13 +221,15 @@ function probe(world: SmallWorld, monitor: SmallMonitor, id: ServerId): void {
   feed(world, monitor, { kind: 'probed', server: id, result: reportOf(server, hasMaster) });
 }
 
-function act(world: SmallWorld, monitor: SmallMonitor, action: SmallAction): void {
+function act(world: SmallWorld, monitor: SmallMonitor, action: SmallAction, requester: Requester | null): void {
   const before = world.servers.get(action.server);
   const isReached = before !== undefined && isOpen(world, monitor.id, action.server);
   const { server, result } = isReached ? execute(before, action) : UNREACHED;
   if (server !== null) world.servers.set(action.server, server);
   checkWriters(world);
-  feed(world, monitor, { kind: 'performed', action: action.kind, server: action.server, result });
+  if (requester === null)
+    feed(world, monitor, { kind: 'performed', action: action.kind, server: action.server, result });
+  else feed(world, monitor, { kind: 'performedFor', requester, server: action.server, result });
 }
 
 const UNREACHED = { server: null, result: { isDone: false, reason: 'no answer' } } as const;

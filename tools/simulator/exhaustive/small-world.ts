@@ -1,6 +1,14 @@
 // A world of plain data, which can be copied and compared so that every interleaving can be explored.
 
-import type { DurableRecord, Effect, MonitorId, Pipeline, ServerId, State } from '../../../sentinel/index.js';
+import type {
+  DurableRecord,
+  Effect,
+  MonitorId,
+  Pipeline,
+  Requester,
+  ServerId,
+  State,
+} from '../../../sentinel/index.js';
 import type { BreakableRule } from '../model/cluster.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';
@@ -41,8 +49,8 @@ export interface SmallMonitor {
   pipeline: Pipeline;
   /** The servers being probed. They respond when time passes. */
   probes: ServerId[];
-  /** A pending promotion. */
-  action: SmallAction | null;
+  /** A pending promotion, and the leader that has delegated it. */
+  action: (SmallAction & { readonly requester: Requester | null }) | null;
 }
 
 export function copyWorld(world: SmallWorld): SmallWorld {
@@ -109,25 +117,32 @@ const SHARED: ReadonlySet<string> = new Set([
 ]);
 
 export function copyState(state: State): State {
-  return copyFields(state);
+  return copyFields(state, new Map());
 }
 
-function copyFields<T extends object>(value: T): T {
+/** The copy of each standing. A link ends one in place, so all that refer to it must share one copy. */
+type Standings = Map<object, object>;
+
+function copyFields<T extends object>(value: T, standings: Standings): T {
   const made = { ...value };
   for (const key in made) {
     const field = made[key];
-    if (typeof field === 'object' && field !== null && !SHARED.has(key)) Object.assign(made, { [key]: copy(field) });
+    if (typeof field === 'object' && field !== null && !SHARED.has(key))
+      made[key] = copy(field, standings) as typeof field;
   }
   return made;
 }
 
-function copy(value: object): object {
+function copy(value: object, standings: Standings): object {
   if (Array.isArray(value)) return [...(value as readonly unknown[])];
-  if (value instanceof Map) return new Map([...value].map(([key, each]: [unknown, unknown]) => [key, copyAny(each)]));
   if (value instanceof Set) return new Set(value);
-  return copyFields(value);
-}
-
-function copyAny(value: unknown): unknown {
-  return typeof value === 'object' && value !== null ? copy(value) : value;
+  if (value instanceof Map) {
+    const made = new Map<unknown, unknown>(value);
+    for (const [key, each] of made) if (typeof each === 'object' && each !== null) made.set(key, copy(each, standings));
+    return made;
+  }
+  if (!('end' in value)) return copyFields(value, standings);
+  const standing = standings.get(value) ?? { ...value };
+  standings.set(value, standing);
+  return standing;
 }
