@@ -23,6 +23,7 @@ describe('a simulated world', () => {
     ['a fixed master', { hasFixedMaster: true }, 2],
     ['the packet filter', { monitors: 3, fence: 'filter' }, 3],
     ['power fencing', { monitors: 3, fence: 'power' }, 3],
+    ['a reset', { monitors: 3, hasReset: true }, 4],
     ['upgrades and downgrades', { hasUpgrades: true }, 8],
     ['two groups', { monitors: 3, groups: 2 }, 3],
     ['seven monitors', { monitors: 7 }, 3],

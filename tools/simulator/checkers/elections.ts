@@ -60,11 +60,18 @@ export function watchElections(cluster: Cluster): Observer {
       }
       if (effect.kind === 'send' && effect.message.kind === 'voteRequest')
         elections.contestedEpochs.add(effect.message.epoch);
+      if (effect.kind === 'send' && effect.message.kind === 'groupState' && isResetting(host))
+        elections.contestedEpochs.add(effect.message.groupState.epoch);
       if (effect.kind === 'event' && effect.event.kind === 'leaderElected') {
         checkLeader(elections, host, { epoch: effect.event.epoch, cluster });
       }
     },
   };
+}
+
+/** A reset takes an epoch without an election, and a peer may store it first. */
+function isResetting({ state }: Host): boolean {
+  return [...(state?.requests.values() ?? [])].some(({ change }) => change.kind === 'reset');
 }
 
 /**

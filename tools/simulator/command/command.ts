@@ -52,6 +52,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--tokens', 'issue fencing tokens')
     .option('--large-data', 'let servers save, load and block for long, and restart from old snapshots')
     .option('--fixed-master', 'use two hosts with a fixed master')
+    .option('--reset', 'lose a majority in the end, and reset the cluster')
     .option('--groups <count>', 'groups per monitor, on shared links (default: 1)')
     .option('--upgrades', 'install other builds and raise the feature level, without servers')
     .addOption(new Option('--clocks <drift>', 'drift relative to the lease margin').choices(['within', 'beyond']))
@@ -125,6 +126,7 @@ function toScenario(flags: Flags): Simulation['scenario'] {
     hasTokens: flags.tokens === true,
     hasLargeData: flags.largeData === true,
     hasFixedMaster: flags.fixedMaster === true,
+    hasReset: flags.reset === true,
     groups: parseInteger('--groups', flags.groups, [1, 100]) ?? 1,
     hasUpgrades: flags.upgrades === true,
     hasLocalActions: flags.actions === 'local',
@@ -138,7 +140,7 @@ function kindArgs(flags: Flags): string[] {
   const { arbiters, members, settings, sync, policies, tokens, groups, actions, fence } = flags;
   return [
     ...toArgs({ arbiters, members, settings, sync, policies, tokens, groups, actions, fence }),
-    ...toArgs({ 'fixed-master': flags.fixedMaster, 'large-data': flags.largeData }),
+    ...toArgs({ 'fixed-master': flags.fixedMaster, 'large-data': flags.largeData, reset: flags.reset }),
   ];
 }
 
@@ -167,6 +169,14 @@ function findConflict(flags: Flags): string | null {
   if (Number(flags.groups) > 1 && (fence ?? 'guard') !== 'guard') return '--groups needs --fence guard';
   const [sized] = toArgs({ arbiters, members, groups: flags.groups, monitors: flags.monitors, servers: flags.servers });
   if (flags.fixedMaster === true && sized !== undefined) return `--fixed-master and ${sized} cannot be used together`;
+  const [lasting] = toArgs({
+    members,
+    sync,
+    settings: flags.settings,
+    groups: flags.groups,
+    'fixed-master': flags.fixedMaster,
+  });
+  if (flags.reset === true && lasting !== undefined) return `--reset and ${lasting} cannot be used together`;
   const [local] = toArgs({ sync, tokens });
   return local !== undefined && flags.actions === 'any' ? `${local} needs --actions local` : null;
 }

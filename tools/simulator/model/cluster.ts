@@ -1,7 +1,7 @@
 // The interface of a world as its parts and checkers see it, and the hooks through which checkers observe it.
 
 import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, Rule, ServerId } from '../../../sentinel/index.js';
-import type { Scheduler } from './scheduler.js';
+import type { Timeline } from './scheduler.js';
 import type { SeededRandom } from './seeded-random.js';
 import type { Excuse } from './excuses.js';
 import type { Mark } from './lineage.js';
@@ -24,7 +24,7 @@ export type Watchdog = 'filter' | 'guard' | 'bypassed';
 
 export interface Cluster {
   readonly seed: number;
-  readonly scheduler: Scheduler;
+  readonly scheduler: Timeline;
   readonly network: Network;
   readonly random: SeededRandom;
   readonly hosts: ReadonlyMap<MonitorId, Host>;

@@ -6,6 +6,24 @@ interface Entry {
   readonly run: () => void;
 }
 
+/** What a group needs of a scheduler, which it may share with others. */
+export type Timeline = Readonly<Pick<Scheduler, 'now' | 'later' | 'runNext'>>;
+
+/** The same timeline, which calls `onRun` before each callback that was scheduled through it. */
+export function observedTimeline(shared: Timeline, onRun: () => void): Timeline {
+  return {
+    get now() {
+      return shared.now;
+    },
+    later: (ms, run) =>
+      shared.later(ms, () => {
+        onRun();
+        run();
+      }),
+    runNext: (untilMs) => shared.runNext(untilMs),
+  };
+}
+
 /** Runs callbacks in order of time. Those with the same time run in the order in which they were scheduled. */
 export class Scheduler {
   now = 0;

@@ -239,8 +239,8 @@ export type OperatorAction =
   /** Forces the promotion of the server on host `m`. */
   | { readonly kind: 'force'; readonly n: number; readonly m: number }
   | { readonly kind: 'requestLevel'; readonly n: number; readonly level: number }
-  /** `stopMonitor` is a clean stop, which waits briefly until the core is ready. */
-  | { readonly kind: 'drain' | 'undrain' | 'stopMonitor'; readonly n: number };
+  /** `stopMonitor` is a clean stop, which waits briefly until the core is ready. `reset` is one request of `ts reset-cluster`. */
+  | { readonly kind: 'drain' | 'undrain' | 'stopMonitor' | 'reset'; readonly n: number };
 
 /** The operator rejoins a failed master by moving it to the end of the order. */
 export function rejoinFailed(world: World): void {
@@ -426,10 +426,20 @@ function describe(fault: Fault): string {
   return [`* ${kind}`, ...values].join(' ');
 }
 
+const OPERATOR_ACTIONS: ReadonlySet<Fault['kind']> = new Set<OperatorAction['kind']>([
+  'pauseFailovers',
+  'setClock',
+  'install',
+  'requestLevel',
+  'drain',
+  'undrain',
+  'stopMonitor',
+  'force',
+  'reset',
+]);
+
 function isOperatorAction(fault: Fault): fault is OperatorAction {
-  return ['pauseFailovers', 'setClock', 'install', 'requestLevel', 'drain', 'undrain', 'stopMonitor', 'force'].includes(
-    fault.kind,
-  );
+  return OPERATOR_ACTIONS.has(fault.kind);
 }
 
 /** `id` identifies the request, if the action makes one. */
@@ -437,6 +447,7 @@ function operate(world: World, action: OperatorAction, id: string): void {
   const host = world.host(action.n);
   if (action.kind === 'install') return install(world, action.n, { oldest: action.oldest, newest: action.newest });
   if (action.kind === 'stopMonitor') return stopMonitor(world, action.n);
+  if (action.kind === 'reset') return world.request(action.n, id, { kind: 'reset' });
   if (action.kind === 'force') return world.request(action.n, id, { kind: 'force', server: world.server(action.m).id });
   if (action.kind === 'requestLevel') {
     const revision = (host.state?.record.groupState?.configuration?.revision ?? 0) + 1;

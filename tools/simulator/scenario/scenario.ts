@@ -17,6 +17,7 @@ import {
   type Fence,
 } from './variants.js';
 import { withLargeData } from './large-data.js';
+import { withReset } from './reset.js';
 import { withGroups } from './groups.js';
 import { withSettingsChanges } from './settings-changes.js';
 import { drawTargetedFaults } from './targeted-faults.js';
@@ -48,6 +49,8 @@ export interface ScenarioOptions {
   readonly hasLargeData?: boolean;
   /** The hosts run different builds, and the feature level rises. There are no servers, so no other kind applies. */
   readonly hasUpgrades?: boolean;
+  /** In the end a majority is lost, and an operator resets the cluster. */
+  readonly hasReset?: boolean;
   /** How many groups each monitor runs. Default: one. More need the fence `guard`. */
   readonly groups?: number;
   /** What stops a master whose monitor is dead. Default: `guard`. */
@@ -129,6 +132,17 @@ const OTHER_TURNS: Readonly<Record<number, Partial<ScenarioOptions>>> = {
   48: { groups: 2, hasSettingsChanges: true },
 };
 
+/** These take the place of a plain world once in `every` seeds. A world costs about as much as all its groups. */
+const RARE_TURNS: readonly { every: number; turn: number; options: Partial<ScenarioOptions> }[] = [
+  { every: 120, turn: 45, options: { hasReset: true, fence: 'power' } },
+  { every: 120, turn: 60, options: { hasReset: true, fence: 'filter' } },
+  { every: 600, turn: 240, options: { groups: 20 } },
+  { every: 3000, turn: 1560, options: { groups: 100 } },
+];
+
+/** Further groups suffer only the faults that hit all. Most of a large cluster is at rest, and its groups sleep. */
+const MAX_FAULTY_GROUPS = 5;
+
 /** The distance between the seeds of a world's groups. */
 const GROUP_SALT = 141_650_939;
 
@@ -143,7 +157,10 @@ export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const others = Array.from({ length: groups - 1 }, (_, index) =>
     drawGroup(seed + (index + 1) * GROUP_SALT, { ...options, monitors: first.monitors }),
   );
-  return withGroups(first, others);
+  return withGroups(
+    first,
+    others.map((other, index) => (index + 1 < MAX_FAULTY_GROUPS ? other : { ...other, faults: [] })),
+  );
 }
 
 function drawGroup(seed: number, options: ScenarioOptions): Scenario {
@@ -153,10 +170,13 @@ function drawGroup(seed: number, options: ScenarioOptions): Scenario {
   if (hasTokens) scenario = withTokens(scenario);
   scenario = withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'guard');
   if (options.hasLargeData === true) scenario = withLargeData(scenario);
+  if (options.hasReset === true) scenario = withReset(scenario);
   return options.hasSettingsChanges === true ? withSettingsChanges(scenario) : scenario;
 }
 
 function mixedOptions(seed: number): Partial<ScenarioOptions> {
+  const rare = RARE_TURNS.find(({ every, turn }) => seed % every === turn);
+  if (rare !== undefined) return rare.options;
   const turn = seed % (KINDS.length * MIXED_FENCES.length);
   if (turn === UPGRADE_TURN) return { hasUpgrades: true };
   const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'guard';

@@ -13,7 +13,7 @@ import {
   type ServerId,
   type State,
 } from '../../../sentinel/index.js';
-import { Scheduler } from '../model/scheduler.js';
+import { observedTimeline, Scheduler, type Timeline } from '../model/scheduler.js';
 import { SeededRandom } from '../model/seeded-random.js';
 import { ExcuseCounter, type Excuse } from '../model/excuses.js';
 import { newHost, type Clock, type Host } from '../model/host.js';
@@ -63,9 +63,11 @@ export interface WorldOptions {
 /** The hosts are 10.0.0.5, 10.0.0.6 and so on, and are identified by the last octet. */
 const FIRST_HOST = 5;
 
+const FEW_GROUPS = 5;
+
 export class World implements Cluster {
   readonly seed: number;
-  readonly scheduler: Scheduler;
+  readonly scheduler: Timeline;
   readonly network: Network;
   readonly random: SeededRandom;
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
@@ -83,11 +85,15 @@ export class World implements Cluster {
   readonly #options: WorldOptions;
   /** All groups that share the hosts. */
   readonly #groups: World[];
+  /** The group that has scheduled the latest event, unless that is the first. Shared by all groups. */
+  readonly #latest: { group: World | null };
   readonly #configs = new Map<MonitorId, CoreConfig>();
 
   constructor(options: WorldOptions = {}) {
     const { monitors = 3, servers = 3, seed = 1, beside } = options;
-    this.scheduler = beside?.scheduler ?? new Scheduler();
+    this.#latest = beside === undefined ? { group: null } : beside.#latest;
+    this.scheduler =
+      beside === undefined ? new Scheduler() : observedTimeline(beside.scheduler, () => (this.#latest.group = this));
     this.log = beside?.log ?? [];
     this.#groups = beside === undefined ? [] : beside.#groups;
     this.#groups.push(this);
@@ -209,8 +215,8 @@ export class World implements Cluster {
 
   run(ms: number): void {
     const untilMs = this.now + ms;
-    do for (const group of this.#groups) group.#afterEvent();
-    while (this.scheduler.runNext(untilMs));
+    for (const group of this.#groups) group.#afterEvent();
+    while (this.scheduler.runNext(untilMs)) for (const group of this.#groupsToCheck()) group.#afterEvent();
     for (const group of this.#groups) group.#replicate();
   }
 
@@ -266,6 +272,14 @@ export class World implements Cluster {
     if (this.#options.isLogged === false) return;
     const group = this.#options.beside === undefined ? '' : `[${this.#options.settings?.group}] `;
     this.log.push(`${Math.round(this.now)} ${host === null ? '-' : hostOf(host.monitor)} ${group}${text()}`);
+  }
+
+  /** Checking all of many groups after each event would take quadratic time, so each is checked after its own events. */
+  #groupsToCheck(): readonly World[] {
+    const { group } = this.#latest;
+    this.#latest.group = null;
+    if (this.#groups.length <= FEW_GROUPS) return this.#groups;
+    return group === null ? this.#groups.slice(0, 1) : [group];
   }
 
   #afterEvent(): void {

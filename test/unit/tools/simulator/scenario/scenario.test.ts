@@ -50,6 +50,26 @@ describe('a scenario', () => {
     }
   });
 
+  it('with a reset asks only survivors, and restarts none of the lost majority before the end', () => {
+    const plain = draw({});
+    for (const [seed, { faults, monitors }] of draw({ hasReset: true }).entries()) {
+      const added = faults.slice(plain[seed]?.faults.length).map(({ fault }) => fault);
+      const later = added.slice(added.findIndex(({ kind }) => kind === 'losePower'));
+      const lost = later.flatMap((fault) => (fault.kind === 'losePower' ? fault.n : []));
+      expect(2 * lost.length).to.be.within(monitors, 2 * monitors - 2);
+      expect(later.map(({ kind }) => kind))
+        .to.include('reset')
+        .and.not.to.include('heal');
+      for (const fault of later) if (fault.kind !== 'losePower' && 'n' in fault) expect(lost).not.to.include(fault.n);
+    }
+  });
+
+  it('of a mixed run sometimes has a reset, 20 groups or 100 groups', () => {
+    const mixed = (seed: number): Scenario => drawScenario(seed, { ...ANY_WORLD, isMixed: true });
+    expect(mixed(60).faults.map(({ fault }) => fault.kind)).to.include('reset');
+    expect([240, 1560].map((seed) => mixed(seed).others?.length)).to.deep.equal([19, 99]);
+  });
+
   it('has every kind of fault within a hundred seeds', () => {
     const met = new Set(draw({}).flatMap(({ faults }) => faults.map(({ fault }) => fault.kind)));
     expect([...met]).to.have.members([...HOST_FAULTS, ...OTHER_FAULTS]);
