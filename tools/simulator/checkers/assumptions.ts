@@ -27,9 +27,14 @@ export function trackAssumptions(cluster: Cluster): Assumptions {
   };
   /** When each monitor's latest fence times out, unless it has unfenced its server since. */
   const fencingUntilMs = new Map<Host, number>();
+  /** Since when each monitor has had a group state. */
+  const informedAtMs = new Map<Host, number>();
   const cannotFence = (host: Host): boolean => {
-    const sinceMs = Math.max(host.awakeSinceMs, fencingUntilMs.get(host) ?? 0);
-    return !isAwake(host) || cluster.scheduler.now <= sinceMs + REACTION_MS + host.busyMs;
+    // A monitor that starts leaves a running master to its watchdog, until it has had time to get the lease.
+    const { lengthMs } = cluster.configOf(host.monitor).lease;
+    const leftAloneUntilMs = Math.max(host.startedAtMs, informedAtMs.get(host) ?? 0) + lengthMs / host.clock.rate;
+    const sinceMs = Math.max(host.awakeSinceMs, leftAloneUntilMs, fencingUntilMs.get(host) ?? 0);
+    return !isAwake(host) || !informedAtMs.has(host) || cluster.scheduler.now <= sinceMs + REACTION_MS + host.busyMs;
   };
   return {
     observer: {
@@ -38,7 +43,12 @@ export function trackAssumptions(cluster: Cluster): Assumptions {
         if (effect.kind === 'fence')
           fencingUntilMs.set(host, cluster.scheduler.now + effect.timeoutMs / host.clock.rate);
       },
-      onStored: (_host, { groupState }) => void (groupState !== null && onGroupState(groupState)),
+      onStateLost: (host) => void informedAtMs.delete(host),
+      onStored: (host, { groupState }) => {
+        if (groupState === null) return;
+        if (!informedAtMs.has(host)) informedAtMs.set(host, cluster.scheduler.now);
+        onGroupState(groupState);
+      },
       afterEvent: () => {
         for (const server of overridden)
           if (!server.isUp || server.isFenced || server.role !== 'master') overridden.delete(server);

@@ -19,7 +19,10 @@ export function watchLeases(cluster: Cluster): Observer {
   const longest = new Map<MonitorId, number>();
   return {
     onStart: (host) => void promises.delete(host.monitor),
-    onStateLost: (host) => void longest.set(host.monitor, longestOf(cluster)),
+    onStateLost: (host) => {
+      assumptions.observer.onStateLost?.(host);
+      longest.set(host.monitor, longestOf(cluster));
+    },
     onStored: (host, record) => {
       assumptions.observer.onStored?.(host, record);
       noteElectorates(electorates, host, electoratesOf(cluster, record));
