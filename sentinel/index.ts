@@ -28,6 +28,7 @@ export type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from './show/snap
 export type { LeadershipState } from './state/leadership.js';
 export type { PlainStatus, Status } from './show/status.js';
 export { SAVE_RETRY_MS } from './repair/diverged-writes.js';
+export { EMPTY_RECORD } from './model/record.js';
 export type { DurableRecord } from './model/record.js';
 export type {
   Ancestor,

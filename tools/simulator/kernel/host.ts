@@ -1,7 +1,7 @@
 // A host for the bare kernel: a clock, a disk, a server and its watchdog. It keeps to what the kernel assumes, and to
 // nothing else.
 
-import type { MonitorId, ServerId } from '../../../sentinel/index.js';
+import { EMPTY_RECORD, type Message, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import {
   createKernel,
   createLink,
@@ -15,8 +15,6 @@ import {
   type OutgoingEffect,
   type Performer,
 } from '../../../sentinel/kernel/index.js';
-import type { Message } from '../../../sentinel/model/message.js';
-import { EMPTY_RECORD } from '../../../sentinel/model/record.js';
 
 type Action = Extract<OutgoingEffect, { kind: 'fence' | 'unfence' }>;
 

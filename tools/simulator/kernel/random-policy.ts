@@ -1,7 +1,15 @@
 // A policy that decides by chance. It reports facts truthfully or not at all, and proposes whatever comes up. Most of
 // its proposals are plausible, or no master would ever be unfenced.
 
-import { epoch, type GroupState, type Heartbeat, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import {
+  epoch,
+  isLinkMessage,
+  type GroupState,
+  type Heartbeat,
+  type Message,
+  type MonitorId,
+  type ServerId,
+} from '../../../sentinel/index.js';
 import {
   currentVoters,
   kernel,
@@ -10,7 +18,6 @@ import {
   serversOf,
   type KernelView,
 } from '../../../sentinel/kernel/index.js';
-import { isLinkMessage, type Message } from '../../../sentinel/model/message.js';
 import type { SeededRandom } from '../model/seeded-random.js';
 import type { KernelHost } from './host.js';
 
@@ -122,8 +129,9 @@ function writeAnything(turn: Turn): void {
   const version = { epoch: view.term?.epoch ?? view.record.promised, version: before.version + 1 };
   const first = random.chance(700) ? nextStep : random.pick(CHANGES);
   const others = Array.from({ length: random.pick([0, 0, 0, 1, 2]) }, () => random.pick(CHANGES));
-  const changes = [first, ...others].map((change) => change(turn, before));
-  if (kernel.write(view, Object.assign({ ...before, ...version }, ...changes), {}) === null) repeatWrite(turn);
+  const next = { ...before, ...version };
+  for (const change of [first, ...others]) Object.assign(next, change(turn, before));
+  if (kernel.write(view, next, {}) === null) repeatWrite(turn);
 }
 
 /** Completes the change that is in progress, or begins to replace the master. */
