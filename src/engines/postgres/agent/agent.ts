@@ -5,7 +5,7 @@ import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
 import { progressReporter, type JobResult } from '../../contract/jobs.js';
 import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } from '../agent-link/protocol.js';
-import { contentOf } from '../host/data-directory.js';
+import { contentOf, readPidFile } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
 import { sharedRulesOf } from '../host/hba.js';
@@ -134,7 +134,9 @@ export class Agent {
       site,
       log,
       fence: () => this.#execute({ kind: 'fence' }, OWN_CALL),
-      suspend: async () => isAdopted(site) && this.#act({ kind: 'suspend' }, OWN_CALL),
+      // A server that is still starting accepts no writes, and will be a standby.
+      suspend: async () =>
+        isAdopted(site) && readPidFile(site)?.status !== 'starting' && this.#act({ kind: 'suspend' }, OWN_CALL),
     });
     this.#startLoops();
   }

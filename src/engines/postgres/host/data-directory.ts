@@ -30,9 +30,9 @@ export function socketPathOf({ socketDir, port }: PidFile): string {
 
 /** Null when there is no such file. */
 export function readPidFile({ dataDir }: Pick<Site, 'dataDir'>): PidFile | null {
-  const [pid, , started, port, socketDir = '', , , status = 'starting'] = readOrEmpty(
-    join(dataDir, 'postmaster.pid'),
-  ).split('\n');
+  const [pid, , started, port, socketDir = '', , , status = ''] = readOrEmpty(join(dataDir, 'postmaster.pid')).split(
+    '\n',
+  );
   if (started === undefined) return null;
   // Single-user mode writes a negative PID.
   return {
@@ -40,7 +40,7 @@ export function readPidFile({ dataDir }: Pick<Site, 'dataDir'>): PidFile | null 
     identity: `${pid}/${started}`,
     port: Number(port),
     socketDir,
-    status: Number(pid) < 0 ? 'single' : status.trim(),
+    status: Number(pid) < 0 ? 'single' : status.trim() || 'starting',
   };
 }
 
