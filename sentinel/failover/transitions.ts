@@ -67,7 +67,7 @@ export interface Transition {
   readonly act: (state: State, leadership: Leadership, event: LeadershipEvent) => Leadership;
 }
 
-const UNDERWAY = [
+const UNCOMMITTED = [
   'recording',
   'confirming',
   'fencing',
@@ -78,7 +78,6 @@ const UNDERWAY = [
   'promoting',
   'reverting',
   'committing',
-  'activating',
 ] as const;
 
 export const TRANSITIONS: readonly Transition[] = [
@@ -186,7 +185,11 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'the master does not accept writes yet: its local monitor will unfence it',
     act: finish,
   }),
-  ...UNDERWAY.map((from) =>
+  row('activating', 'deposed', ['idle'], {
+    why: 'another monitor leads, but the change is committed',
+    act: finishDeposed,
+  }),
+  ...UNCOMMITTED.map((from) =>
     row(from, 'deposed', ['idle'], {
       why: 'this monitor has promised a higher epoch, or can no longer lead',
       act: abandonTask,
@@ -291,6 +294,11 @@ function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { master } = leadership.task;
   const task = { kind: 'members', master, next: membershipOf(state), request: null } as const;
   return begin(state, leadership.epoch, { task, trail: leadership.trail });
+}
+
+function finishDeposed(state: State, leadership: Underway): Idle {
+  finish(state, leadership);
+  return { state: 'idle' };
 }
 
 function abandonTask(state: State, leadership: Underway): Idle {

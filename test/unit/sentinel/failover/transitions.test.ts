@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { TRANSITIONS, fire, type LeadershipEvent } from '../../../../sentinel/failover/transitions.js';
 import { failoverPage } from './failover-page.js';
-import { failed, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';
-import { Lab, at, reportOf } from '../../../kit/worlds/lab.js';
+import { failed, inActivating, inSwitchover, inRollback } from '../../../kit/worlds/leadership-lab.js';
+import { E, Lab, S, at, groupStateOf, reportOf } from '../../../kit/worlds/lab.js';
 import { play, readScenarios } from '../../../kit/worlds/scenario.js';
 import { plans, runPlan } from '../../../kit/worlds/random-faults.js';
 import { nameOf, watchTransitions } from './transition-watch.js';
@@ -112,5 +112,13 @@ describe('the result of an action', () => {
       lab.performed(action, 5, done);
     }
     expect(lab.leadership).to.equal('idle');
+  });
+});
+
+describe('a leader that is deposed while it waits for the new master to accept writes', () => {
+  it('reports the success of the change, which is committed', () => {
+    const lab = inActivating();
+    lab.learn(6, groupStateOf({ epoch: E(3), version: 4, master: S(6), order: [6, 5, 7].map(S) }));
+    expect([lab.leadership, lab.answer()?.isDone]).to.deep.equal(['idle', true]);
   });
 });
