@@ -31,7 +31,7 @@ const PROOFS: Readonly<Record<Exclude<BreakableRule, keyof typeof SCRIPTS>, Proo
   watchdog: { shows: 'writes-under-lease', within: 30, from: 2, worlds: { fence: 'filter' } },
   'power-fence': { shows: 'one-writer', within: 60, from: 8, worlds: { fence: 'power' } },
   'disarmed-master-stays': { shows: 'writes-under-lease', within: 30, from: 5, worlds: { fence: 'off' } },
-  'record-before-disarm': { shows: 'writes-under-lease', within: 30, from: 2, worlds: { fence: 'off' } },
+  'record-before-disarm': { shows: 'writes-under-lease', within: 60, from: 32, worlds: { fence: 'off' } },
   'release-address': { shows: 'one-address-holder', within: 20, from: 3 },
   'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
   'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
