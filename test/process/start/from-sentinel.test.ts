@@ -111,7 +111,7 @@ describe('quorated in place of redis-sentinel', () => {
 
   it('leaves the master writable, and says what is missing, if three monitors share its address @long', async () => {
     await site.replaceSentinels((n) => ({ address: site.address(1), port: 26378 + n }));
-    await site.waitFor('the advice', 3, (group) => JSON.stringify(group.notes).includes('Run one monitor on its host'));
+    await site.waitFor('the advice', 1, (group) => JSON.stringify(group.notes).includes('Run one monitor on its host'));
     expect(await site.server(1).cli('SET', 'key', 'value')).to.equal('OK');
   });
 
