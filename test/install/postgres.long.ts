@@ -272,6 +272,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await site.host('10.0.0.5').run("ts pause --for 10m --reason 'without Quorate'");
     for (const host of site.hosts) await host.run('systemctl disable --now quorated quorate-postgres && sleep 5');
     await site.host('10.0.0.5').run(`rm ${DATA}/standby.signal && systemctl restart postgresql@15-main`);
+    await site.host('10.0.0.5').run('/usr/lib/quorate/bin/quorate-open');
     await sql('host=10.0.0.5', "insert into orders (item) values ('without')");
   });
 });
