@@ -1,5 +1,6 @@
 // Computes when the next tick is due, so that an idle monitor can sleep.
 
+import { isExecuting } from './state/leadership.js';
 import { freeAtMs } from './kernel/index.js';
 import { newsDueAtMs } from './consensus/heartbeat.js';
 import { isProbedBetweenRounds, patienceMs } from './detection/probe.js';
@@ -76,7 +77,8 @@ function leadershipDeadline(state: State): number {
     case 'campaigning':
       return leadership.askedAtMs + periods.electionMs;
     default:
-      return leadership.write === null ? catchUpByMs(state, leadership) : leadership.write.sentAtMs + periods.writeMs;
+      if (leadership.write !== null) return leadership.write.sentAtMs + periods.writeMs;
+      return isExecuting(leadership, 'switchover') ? catchUpByMs(state, leadership) : Number.POSITIVE_INFINITY;
   }
 }
 

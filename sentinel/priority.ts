@@ -1,12 +1,12 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
+import { masterHealth } from './state/server-health.js';
 import { localMaster } from './kernel/index.js';
 import { followLinks } from './consensus/renewal.js';
 import { acquireByMs, leaseEndMs } from './lease/lease.js';
 import type { Input } from './model/input.js';
 import type { Heartbeat } from './model/message.js';
 import { isUndisturbed } from './sleep.js';
-import { healthOf } from './state/server-health.js';
 import type { State } from './state/state.js';
 
 /**
@@ -65,6 +65,6 @@ function isMasterSuspected({ master, views }: Heartbeat): boolean {
 function isWorking(state: State): boolean {
   const { record, lease, isHeartbeatDue } = state;
   if (record.groupState === null || isHeartbeatDue || (lease.request !== null && lease.grants.size === 0)) return false;
-  const { evidence, report } = healthOf(state, record.groupState.master);
-  return evidence === null && report !== null;
+  const master = masterHealth(state);
+  return master === null || (master.evidence === null && master.report !== null);
 }

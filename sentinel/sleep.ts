@@ -4,7 +4,7 @@
 import { localMaster, isMember, localMonitorOf, localServer, serversOf, votersOf } from './kernel/index.js';
 import { summaryOf } from './consensus/heartbeat.js';
 import { acknowledgementsOf } from './detection/acknowledgements.js';
-import { isAtRest, isHealthy, patienceMs } from './detection/probe.js';
+import { isIdle, isHealthy, patienceMs } from './detection/probe.js';
 import { isVirtualAddressSettled, virtualAddressNotes } from './fencing/virtual-address.js';
 import { requestedLengthMs } from './lease/lease-length.js';
 import { holdsLease } from './lease/lease.js';
@@ -12,7 +12,7 @@ import { hasQuorum, isLive, livenessMs, whyCannotPromise } from './members/membe
 import { disarmStep } from './lease/disarm.js';
 import { promiseMs } from './model/config.js';
 import { isAdjusted } from './fencing/guard.js';
-import { compareGroupStates, isAtRest as isSettled, type GroupState } from './model/group-state.js';
+import { compareGroupStates, isAtRest, type GroupState } from './model/group-state.js';
 import type { MonitorId } from './model/ids.js';
 import type { Input } from './model/input.js';
 import type { ServerReport } from './model/report.js';
@@ -84,7 +84,7 @@ function isSameReport(before: ServerReport | null, report: ServerReport): boolea
 function isQuiet(state: State): boolean {
   const { record, promises, now } = state;
   const { groupState } = record;
-  if (groupState === null || !isAtRest(state) || !isSettled(groupState) || hasOpenWork(state)) return false;
+  if (groupState === null || !isIdle(state) || !isAtRest(groupState) || hasOpenWork(state)) return false;
   if (record.promised !== groupState.epoch || state.durable.groupState !== groupState) return false;
   if (now < promises.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>
@@ -119,7 +119,7 @@ function isOverdue(state: State, health: ServerHealth): boolean {
 /** Whether the local server is fenced or unfenced as it should be, under a lease that the links renew. */
 function isGuardSteady(state: State, { master }: GroupState): boolean {
   const { config, fence, promises, record } = state;
-  if (config.isCluster === true) return true;
+  if (master === undefined) return true;
   // The length on disk shrinks only while requests are processed.
   const { localMonitor = config.self, lengthMs = 0 } = promises.given ?? {};
   const reportedMs = state.peers.get(localMonitor)?.heartbeat?.longestLeaseMs ?? 0;

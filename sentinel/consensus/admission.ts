@@ -1,7 +1,7 @@
 // Limits how many groups form or fail over at the same time. If hundreds began at once, each would wait for all others
 // at every message: leaders would time out, and a new group's master would be fenced before its first lease.
 
-import { isEnough, localServer } from '../kernel/index.js';
+import { isEnough, localServer, serversOf } from '../kernel/index.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
 import { livenessMs } from '../members/members.js';
@@ -34,7 +34,7 @@ export function noteProgress(state: State): void {
 
 /** Whether so many other groups are changing that this one should not start its election yet. */
 export function isCrowded(state: State, cause: Cause, isFirstCandidate: () => boolean): boolean {
-  if (state.config.isCluster === true || !takesTurns(cause)) return false;
+  if (serversOf(state).length === 0 || !takesTurns(cause)) return false;
   const count = countChanges(state.liveness, state.now, state.config.group);
   return count >= MAX_CHANGES[cause] || (count >= MAX_CHANGES.laterCandidate && !isFirstCandidate());
 }
@@ -60,8 +60,8 @@ function isSeekingMaster(state: State): boolean {
 
 /** A local server that may accept writes needs attention even without a majority. */
 function isWaiting(state: State): boolean {
-  const { liveness, leadership, fence, config } = state;
-  if (!hasManyGroups(liveness) || config.isCluster === true) return false;
+  const { liveness, leadership, fence } = state;
+  if (!hasManyGroups(liveness) || serversOf(state).length === 0) return false;
   if (leadership.state === 'looking')
     return takesTurns(leadership.cause) && leadership.campaignAtMs !== null && leadership.isAdmitted !== true;
   return (fence.state === 'fenced' || localServer(state) === null) && isCutOff(state);

@@ -14,7 +14,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
 import { holdsLease, isUnusable, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
 import { disarmStep, isUnstoppable } from '../lease/disarm.js';
-import { canLead, isPresent, mutedReason, needed, usableVoters } from '../members/members.js';
+import { canLead, isPresent, mutedReason, needed, usableVoters, heartbeatOf } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
 import {
   agreementMs,
@@ -45,7 +45,7 @@ import {
   isNearHighWaterMark,
 } from '../detection/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, masterHealth } from '../state/server-health.js';
 import { soleVoterStep } from '../members/fixed-master.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
@@ -85,11 +85,9 @@ function isBackingOff(state: State): boolean {
 
 /** When the master went down; null if it is not odown, or is merely fenced. */
 function masterLostAtMs(state: State): number | null {
-  const { groupState } = state.record;
-  if (groupState === null || !state.isOdown) return null;
-  const health = healthOf(state, groupState.master);
+  const health = state.isOdown ? masterHealth(state) : null;
   // While this monitor was suspended, the others may have replaced the master.
-  return isUnusable(health) && !health.isForgotten ? health.downSinceMs : null;
+  return health !== null && isUnusable(health) && !health.isForgotten ? health.downSinceMs : null;
 }
 
 /**
@@ -135,7 +133,7 @@ function mayRivalWin(state: State): boolean {
 
 function isWritingVote(state: State, voter: MonitorId): boolean {
   if (voter === state.config.self) return state.record.promised > state.durable.promised;
-  const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
+  const beat = heartbeatOf(state, voter);
   return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
@@ -146,25 +144,22 @@ function hasPredecessor(state: State): boolean {
 
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return soleMaster(state) !== null && !hasPredecessor(state) ? 'bootstrap' : null;
-  if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
-  if (isMemberChangeOrphaned(state, groupState) || groupState.proposal !== undefined) return 'resume';
-  if (isEpochSuperseded(state, groupState)) return 'confirm';
-  if (groupState.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
-  const isPaused = currentPause(state) !== null;
-  if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'auto-switchover';
+  if (groupState === null) return canForm(state) && !hasPredecessor(state) ? 'bootstrap' : null;
+  const { master, phase } = groupState;
+  // The master is unchanged, so its local monitor may lead. A failover takes precedence.
+  if (phase === 'stable' && !isAtRest(groupState) && masterHealth(state)?.isDown !== true) return 'resume';
+  if (master === undefined) return null;
+  if (phase === 'switchover' && isReachable(state, master)) return 'resume';
+  if (phase !== 'stable') return isFencedHere(state) ? 'resume' : null;
+  if (isEpochSuperseded(state, groupState) || (awaitsToken(state) && presentMaster(state) !== null)) return 'confirm';
+  if (currentPause(state) === null && autoSwitchover(state) !== null) return 'auto-switchover';
   if (dueAmendments(state) !== null && holdsLease(state)) return 'amend';
-  if (!isFencedHere(state, groupState.master)) return null;
-  if (groupState.phase !== 'stable') return 'resume';
-  return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, groupState.master) ? 'failover' : null;
+  const isLost = state.isOdown && isFencedHere(state) && canBeAgreed(state, master);
+  return isLost && isFailoverAllowed(state) ? 'failover' : null;
 }
 
-/**
- * Whether a membership change has lost its leader. The master is unchanged, so its local monitor may lead. A failover
- * takes precedence.
- */
-function isMemberChangeOrphaned(state: State, { phase, next, master }: GroupState): boolean {
-  return phase === 'stable' && next !== null && !healthOf(state, master).isDown;
+function canForm(state: State): boolean {
+  return serversOf(state).length === 0 || soleMaster(state) !== null;
 }
 
 /**
@@ -172,11 +167,12 @@ function isMemberChangeOrphaned(state: State, { phase, next, master }: GroupStat
  * local monitor of a healthy master writes the same group state in a new epoch before its lease expires.
  */
 function isEpochSuperseded(state: State, groupState: GroupState): boolean {
-  if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
+  const master = localMaster(state);
+  if (master === null) return false;
   const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * leaseInUse(state).lengthMs;
   if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
-  return leasableMaster(state) !== null && !shouldAbandon(state, groupState.master);
+  return leasableMaster(state) !== null && !shouldAbandon(state, master);
 }
 
 /** Such a voter is about to send its group state, which may name another master. */
@@ -239,7 +235,7 @@ function canHelp(state: State, cause: Cause): boolean {
     return leasableMaster(state) !== null;
   if (successors(state).some((server) => isAcceptable(state, server) && !isFutile(state, server))) return true;
   if (cause === 'failover' || groupState === null) return false;
-  if (groupState.target === null) return !isAtRest(groupState);
+  if (groupState.master === undefined || groupState.target === null) return !isAtRest(groupState);
   if (forcedTarget(groupState) !== null && canServe(state, groupState.target)) return true;
   const isPromoted = isSeenPromoted(state, groupState.target);
   return (
@@ -252,7 +248,7 @@ function canHelp(state: State, cause: Cause): boolean {
 /** Whether the server is close to the high-water marks of enough voters. If not, an elected leader would skip it. */
 function isAcceptable(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
-  const witness = master === undefined ? null : soleObserver(state, master);
+  const witness = soleObserver(state);
   return isEnough(state, (voter) => {
     const beat = state.peers.get(voter)?.heartbeat;
     const highWaterMark = voter !== witness && beat?.master === master ? (beat?.highWaterMark ?? null) : null;

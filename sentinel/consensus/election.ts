@@ -18,7 +18,7 @@ import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isUnusable } from '../lease/lease.js';
-import { isPresent, mutedReason, quorumOf } from '../members/members.js';
+import { isPresent, mutedReason, quorumOf, heartbeatOf } from '../members/members.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
@@ -27,7 +27,7 @@ import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster } from '../state/server-health.js';
 
 /**
  * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which
@@ -107,7 +107,7 @@ export function tally(state: State, leadership: Campaigning): 'won' | 'lost' | '
 export function isWinning(state: State, { epoch, votes }: Campaigning): boolean {
   return isEnough(state, (voter) => {
     if (voter === state.config.self) return mutedReason(state, voter) === null;
-    const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
+    const beat = heartbeatOf(state, voter);
     return votes.get(voter)?.isGranted ?? (beat?.promised === epoch && beat.muted === null);
   });
 }
@@ -143,9 +143,9 @@ function purposeOf(state: State, intent: Intent): VoteRequest['purpose'] {
 
 /** A stopped master with other data is merely faulty for its local monitor, and down for the others. */
 function restoresLostMaster(state: State, request: string): boolean {
-  const { groupState } = state.record;
+  const master = state.record.groupState?.master;
   const isRestore = state.requests.get(request)?.change.kind === 'restore';
-  return isRestore && groupState !== null && countAgreeing(state, groupState.master) >= quorumOf(state);
+  return isRestore && master !== undefined && countAgreeing(state, master) >= quorumOf(state);
 }
 
 /** The rule that forbids the vote, or null. */
@@ -156,7 +156,7 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
   const refusal = whyNoVote(state, from, request.epoch);
   if (refusal !== null && !('leftMs' in refusal)) return refusal;
   // The virtual addresses must be gone too.
-  if (master !== undefined && !isFencedHere(state, master)) return { kind: 'masterUnfenced', master };
+  if (master !== undefined && !isFencedHere(state)) return { kind: 'masterUnfenced', master };
   return refusal ?? whyNotNow(state, from, request);
 }
 
@@ -164,16 +164,15 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
  * Refuses a failover while the master is up or failovers are paused, and any new change while one is in progress here.
  */
 function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
-  const { groupState } = state.record;
-  if (groupState === null || groupState.phase !== 'stable') return null;
-  if (request.purpose === 'failover') {
-    const isFound = healthOf(state, groupState.master).isDown || !isRuleOn(state.config, 'finds-master-down');
-    if (!isFound) return { kind: 'masterUp', master: groupState.master };
+  if (state.record.groupState?.phase !== 'stable') return null;
+  const master = stableMaster(state);
+  if (master !== null && request.purpose === 'failover') {
+    const isFound = healthOf(state, master).isDown || !isRuleOn(state.config, 'finds-master-down');
+    if (!isFound) return { kind: 'masterUp', master };
     const leftMs = request.isRequested === true || !isRuleOn(state.config, 'counted-pause') ? 0 : pauseLeftMs(state);
     return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
-  if (state.isOdown && isUnrecoverableBy(state, groupState.master, from))
-    return { kind: 'masterDown', master: groupState.master };
+  if (master !== null && state.isOdown && isUnrecoverableBy(state, master, from)) return { kind: 'masterDown', master };
   return NOT_BUSY.has(state.leadership.state) ? null : { kind: 'busy' };
 }
 

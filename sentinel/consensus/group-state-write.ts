@@ -3,8 +3,6 @@
 import { invariant } from '../model/invariant.js';
 import {
   isEnough,
-  serversOf,
-  currentVoters,
   localMonitorOf,
   isBoundByFormerVoters,
   isSameElectorate,
@@ -12,6 +10,7 @@ import {
   send,
   isLocalServer,
   kernel,
+  isCommittedInTerm,
   type Annotations,
 } from '../kernel/index.js';
 import { restoreAfterPromotion } from '../state/restore.js';
@@ -19,14 +18,14 @@ import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { firstDisarm } from '../lease/disarm.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isPresent, whyCannotPromise } from '../members/members.js';
-import { reportMemberChanges, maybeReportRemoval } from '../members/membership.js';
+import { whyCannotPromise, heartbeatOf } from '../members/members.js';
+import { reportMemberChanges, maybeReportRemoval, membershipOf } from '../members/membership.js';
 import type { Written } from '../model/message.js';
 import { leaderTimeoutMs } from '../members/pace.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
+import { sendHeartbeatSoon, emitEvent, sendAll, unixMs, type State } from '../state/state.js';
 import { currentPause, isNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { activityOf } from '../detection/activity.js';
@@ -39,118 +38,63 @@ import {
   isWellFormed,
   type Amendment,
   type GroupState,
-  type Membership,
-  type Pause,
-  type Phase,
 } from '../model/group-state.js';
 import { firstAcknowledgements } from '../detection/acknowledgements.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
 
-/** The fields that a leader changes. */
-export interface GroupStateChange {
-  readonly phase: Phase;
-  readonly master: ServerId;
-  readonly target: ServerId | null;
-  readonly order?: readonly ServerId[];
-  /** Replaces the order, voters and former members. */
-  readonly members?: Membership;
-  /** Unchanged if omitted. */
-  readonly pause?: Pause | null | undefined;
-  /** The planned membership; unchanged if omitted. */
-  readonly next?: Membership | null;
-  /** If omitted, retained for as long as that server is the master. */
-  readonly forced?: ServerId | undefined;
-  /** If omitted, retained for as long as the master is the same. */
-  readonly firstPosition?: Position | undefined;
-  /** Settings that it omits are unchanged. */
-  readonly amendment?: Amendment;
-}
-
 /** The next version of the group state, as the leader of `epoch` writes it. */
-export function nextGroupState(state: State, epoch: Epoch, change: GroupStateChange): GroupState {
-  const groupState = state.record.groupState;
-  const order = change.members?.order ?? change.order ?? serversOf(state);
-  const isSame = groupState !== null && groupState.master === change.master && isSameOrder(order, groupState.order);
-  const isSameTenure = change.phase !== 'promoting' && change.master === groupState?.forced;
-  const forced = isSameTenure ? change.master : change.forced;
-  const firstPosition =
-    change.firstPosition ?? (change.master === groupState?.master ? groupState.firstPosition : undefined);
+export function nextGroupState(state: State, epoch: Epoch, change: Amendment): GroupState {
+  const before = state.record.groupState;
+  const role = { phase: 'stable', target: null, pause: currentPause(state) } as const;
+  const base = before ?? { ...membershipOf(state), next: null, ...foundingAmendment(state, change) };
+  // Whatever follows a committed proposal puts it in force.
+  const value = before?.proposal && isCommittedInTerm(state) ? { value: before.proposal, proposal: undefined } : {};
+  const version = { epoch, version: (before?.version ?? 0) + 1, sinceUnixMs: unixMs(state) };
+  const next = { ...base, ...role, ...value, ...change, ...version };
+  const entries = Object.entries(before === null ? next : { ...next, ...consequences(state, before, next, change) });
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as typeof next;
+}
+
+function foundingAmendment(state: State, { master }: Amendment): Amendment {
+  return master === undefined ? {} : { ...firstAcknowledgements(state, master), ...firstDisarm(state, master) };
+}
+
+/** The fields that follow from a change. Most of them end with the master that they describe. */
+function consequences(state: State, before: GroupState, next: GroupState, change: Amendment): Partial<GroupState> {
+  const { config, tenure } = state;
+  const { master, phase } = next;
+  if (master === undefined) return {};
+  const isSameMaster = master === before.master;
+  // A switchover may end as a failover, too, but its master has not failed.
+  const isLoss = before.phase === 'stable' && phase === 'promoting' && before.restore === undefined;
+  const shortLived = [...recentLosses(state), ...(isLoss && !tenure.hasProvenStable ? [master] : [])];
+  const isPromoted = phase === 'stable' && forcedTarget(before) === master;
   return {
-    epoch,
-    version: (groupState?.version ?? 0) + 1,
-    phase: change.phase,
-    master: change.master,
-    target: change.target,
-    order,
-    voters: change.members?.voters ?? currentVoters(state),
-    former: change.members?.former ?? groupState?.former ?? [],
-    pause: change.pause === undefined ? currentPause(state) : change.pause,
-    next: change.next === undefined ? (groupState?.next ?? null) : change.next,
-    ...(forced === undefined ? {} : { forced }),
-    ...(firstPosition === undefined ? {} : { firstPosition }),
-    ...settingsAfter(state, change),
-    ...soleVoterAfter(state, change),
-    ...disarmAfter(state, change),
-    ...shortLivedAfter(state, change),
-    ...failedAfter(state, change, order),
-    sinceUnixMs: isSame ? groupState.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
+    ...(isSameMaster && isSameOrder(next.order, before.order) && { sinceUnixMs: before.sinceUnixMs }),
+    forced: phase !== 'promoting' && master === before.forced ? master : change.forced,
+    firstPosition: change.firstPosition ?? (isSameMaster ? before.firstPosition : undefined),
+    restore: isPromoted ? restoreAfterPromotion(next.restore, master) : next.restore,
+    soleVoter: isSameElectorate(next.voters, before.voters) ? soleVoterAfter(state, next, master) : undefined,
+    // The successor's own monitor saves an amendment, for which the clients would have to wait.
+    isDisarmed: isSameMaster ? next.isDisarmed : (config.isWatchdogOff && isLocalServer(state, master)) || undefined,
+    shortLived: shortLived.length === 0 ? undefined : shortLived.slice(-MAX_SHORT_LIVED),
+    failed: failureAfter(state, next, isLoss),
   };
 }
 
-function settingsAfter(state: State, { phase, master, amendment }: GroupStateChange): Amendment {
-  const before = state.record.groupState ?? firstAcknowledgements(state, master);
-  const { acknowledgements, configuration, proposal, checkpoint, restore: planned } = { ...before, ...amendment };
-  const isPromoted = phase === 'stable' && forcedTarget(state.record.groupState) === master;
-  const restore = isPromoted ? restoreAfterPromotion(planned, master) : planned;
-  return {
-    ...(acknowledgements && { acknowledgements }),
-    ...(configuration && { configuration }),
-    ...(proposal && { proposal }),
-    ...(restore && { restore }),
-    ...(checkpoint !== undefined && { checkpoint }),
-  };
-}
-
-/** A version with another master or other voters has no sole voter, so it needs their majority. */
-function soleVoterAfter(state: State, { master, members, amendment }: GroupStateChange): Amendment {
-  const { groupState } = state.record;
-  const { soleVoter } = { ...groupState, ...amendment };
-  if (soleVoter === undefined || !isSameElectorate(members?.voters ?? currentVoters(state), currentVoters(state)))
-    return {};
-  if (master === groupState?.master) return { soleVoter };
-  return isRuleOn(state.config, 'one-sole-voter') ? {} : { soleVoter: localMonitorOf(state, master) ?? undefined };
-}
-
-function disarmAfter(state: State, { master, amendment }: GroupStateChange): Amendment {
-  const { groupState } = state.record;
-  if (groupState === null) return firstDisarm(state, master);
-  const { isDisarmed } = { ...groupState, ...amendment };
-  // The successor's own monitor saves an amendment, for which the clients would have to wait.
-  const isKept = master === groupState.master ? isDisarmed : state.config.isWatchdogOff && isLocalServer(state, master);
-  return isKept === true ? { isDisarmed: true } : {};
-}
-
-/** Records a master that is being replaced before it proved stable. */
-function shortLivedAfter(state: State, change: GroupStateChange): Pick<GroupState, 'shortLived'> {
-  const isShort = isLoss(state, change) && !state.tenure.hasProvenStable;
-  const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MAX_SHORT_LIVED);
-  return shortLived.length === 0 ? {} : { shortLived };
+/** A version with another master has no sole voter, so it needs a majority of both. */
+function soleVoterAfter(state: State, { soleVoter }: GroupState, master: ServerId): MonitorId | undefined {
+  if (soleVoter === undefined || master === state.record.groupState?.master) return soleVoter;
+  return isRuleOn(state.config, 'one-sole-voter') ? undefined : (localMonitorOf(state, master) ?? undefined);
 }
 
 /** The preferred master counts as failed until it is master again or an operator changes the order. */
-function failedAfter(state: State, change: GroupStateChange, [first]: readonly ServerId[]): Pick<GroupState, 'failed'> {
-  const { config, record, now, unixOffsetMs } = state;
-  if (config.rejoin === 'manual' && isLoss(state, change) && change.master === first) {
-    return { failed: { server: first, by: config.self, atUnixMs: Math.round(now + unixOffsetMs) } };
-  }
-  const failed = record.groupState?.failed;
-  const isBack = change.phase === 'stable' && change.master === first;
-  return failed === undefined || failed.server !== first || isBack ? {} : { failed };
-}
-
-/** Whether the change starts a failover. A switchover may end as one, too, but its master has not failed. */
-function isLoss({ record: { groupState } }: State, { phase }: GroupStateChange): boolean {
-  return groupState?.phase === 'stable' && phase === 'promoting' && groupState.restore === undefined;
+function failureAfter(state: State, next: GroupState, isLoss: boolean): GroupState['failed'] {
+  const [{ rejoin, self }, [first]] = [state.config, next.order];
+  if (first !== undefined && next.master === first && isLoss && rejoin === 'manual')
+    return { server: first, by: self, atUnixMs: unixMs(state) };
+  const isBack = next.phase === 'stable' && next.master === first;
+  return next.failed?.server === first && !isBack ? next.failed : undefined;
 }
 
 /** Stores the group state locally and on all voters, in parallel. */
@@ -188,7 +132,7 @@ export function isBeingStored(state: State, { groupState, refused }: Write): boo
   return isEnough(state, (voter) => {
     if (voter === state.config.self) return !isBoundByFormerVoters(state, groupState);
     if (stored.has(voter) || refused.has(voter)) return stored.has(voter);
-    const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
+    const beat = heartbeatOf(state, voter);
     return beat?.muted === null && compareGroupStates(beat.version, groupState) === 0;
   });
 }
@@ -289,8 +233,8 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
   reportMemberChanges(state, before, groupState);
   maybeReportRemoval(state, before);
   wantReports(state);
-  if (isNewTenure(before, groupState)) probeSoon(state, groupState.master);
-  if (before !== null && before.master !== groupState.master) {
+  if (groupState.master !== undefined && isNewTenure(before, groupState)) probeSoon(state, groupState.master);
+  if (before?.master !== undefined && before.master !== groupState.master) {
     state.isOdown = false;
     state.isOdownReported = false;
     state.tenureSinceMs = state.now;
@@ -313,7 +257,7 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
  */
 function firstHighWaterMark(state: State, { master, version, restore }: GroupState): Position | null {
   // The last report may be from before the data was replaced.
-  if (restore !== undefined) return null;
+  if (restore !== undefined || master === undefined) return null;
   const { highWaterMark, groupState } = state.record;
   const health = state.serverHealth.get(master);
   const seen = health?.report?.position ?? null;

@@ -13,20 +13,19 @@ import {
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { heldMs, onLeaseRequest, promiseLeft, requestLease } from '../lease/lease.js';
+import { heldMs, promiseLeft, requestLease } from '../lease/lease.js';
 import { isLive, isPresent, liveVoters, whyCannotPromise } from '../members/members.js';
 import type { Heartbeat, View } from '../model/message.js';
 import { checkForStaleState } from './persistence.js';
 import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs } from '../members/pace.js';
 import { isProbedRarely, probeSoon } from '../detection/probe.js';
 import { linkTo } from '../state/liveness-state.js';
-import { wantsLease } from './renewal.js';
-import { isAbandoned } from '../detection/reach.js';
+import { onLeaseRequest, wantsLease } from './renewal.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { localVerdict } from '../detection/past-failures.js';
 import { localUnfenceFailure } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
-import { healthOf, viewOf } from '../state/server-health.js';
+import { healthOf, viewOf, masterHealth } from '../state/server-health.js';
 import { emitEvent, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';
@@ -102,7 +101,7 @@ function contentOf(state: State): Omit<Heartbeat, 'seq' | 'lease' | 'withdrawals
     longestLeaseMs: state.record.longestLeaseMs,
     promise: promiseLeft(state),
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
-    highWaterMark: groupState !== null && healthOf(state, groupState.master).isDown ? state.record.highWaterMark : null,
+    highWaterMark: masterHealth(state)?.isDown === true ? state.record.highWaterMark : null,
     heldMs: heldMs(state),
     ...(isUnfencing(state) ? { isUnfencing: true } : {}),
     obstacle: localUnfenceDenial(state),
@@ -160,7 +159,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   const { groupState } = state.record;
   kernel.onHeartbeat(state, from, beat);
   if (compareGroupStates(groupState, beat.version) === 0) onPeerPaused(state, beat.pausedMs ?? 0);
-  if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
+  onLeaseRequest(state, from, beat);
 }
 
 /**

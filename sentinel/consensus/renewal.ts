@@ -1,8 +1,11 @@
 // Applies the heartbeats of the links to a group, and ends renewals whose conditions no longer hold.
 
-import { kernel } from '../kernel/index.js';
+import type { Heartbeat } from '../model/message.js';
+import { maxLengthMs } from '../lease/lease-length.js';
+import type { MonitorId } from '../model/ids.js';
+import { kernel, mayGrant } from '../kernel/index.js';
 import { isAbandoned, shouldAbandon } from '../detection/reach.js';
-import { mayRequest, wantsToGrant } from '../lease/lease.js';
+import { mayRequest } from '../lease/lease.js';
 import { isLive } from '../members/members.js';
 import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -48,7 +51,20 @@ export function reviewRenewals(state: State): void {
   if (given?.isRenewed !== true || given.localMonitor === config.self) return;
   const { heartbeat = null, standing = null } = state.peers.get(given.localMonitor) ?? {};
   const isRequested = standing?.end === null && heartbeat !== null && heartbeat.lease !== null;
-  const isAllowed =
-    isRequested && wantsToGrant(state, given.localMonitor, heartbeat) && !isAbandoned(state, given.groupState.master);
+  const isAllowed = isRequested && wantsToGrant(state, given.localMonitor, heartbeat);
   if (!(state.now < given.untilMs && isAllowed) && isRuleOn(config, 'withdraw-grant')) kernel.stopRenewing(state);
+}
+
+export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
+  if (!wantsToGrant(state, from, beat)) return;
+  const isRenewed = state.peers.get(from)?.standing?.end === null;
+  const recordedMs = Math.min(maxLengthMs(state.config), beat.longestLeaseMs);
+  kernel.grantLease(state, from, beat, { isRenewed, recordedMs });
+}
+
+/** Whether the heartbeat asks for a lease that this voter may grant, that is not too long, and for a master that may stay. */
+function wantsToGrant(state: State, from: MonitorId, beat: Heartbeat): boolean {
+  const master = state.record.groupState?.master;
+  if (master === undefined || beat.lease === null || beat.lease.lengthMs > maxLengthMs(state.config)) return false;
+  return mayGrant(state, from, beat) && !isAbandoned(state, master);
 }

@@ -31,7 +31,7 @@ export function acknowledgementsStep(state: State): Amendments | null {
   if (wanted === required && wanted === guaranteed) return null;
   const master = localMaster(state);
   if (master === null || !isAtRest(groupState) || healthOf(state, master).isDown) return null;
-  if (wanted > required) return { proposed: numbers(wanted, guaranteed), decided: null };
+  if (wanted > required) return { proposed: numbers(wanted, guaranteed) };
   // Also while a raise is incomplete: some monitor may have a version that completes it, which must be superseded first.
   const lower = Math.min(wanted, guaranteed);
   if (wanted < required) return { proposed: numbers(required, lower), decided: numbers(wanted, lower) };

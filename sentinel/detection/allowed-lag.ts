@@ -1,5 +1,6 @@
 // Converts a maximum lag that is a duration into bytes, from the master's progress as this monitor has seen it.
 
+import { masterHealth } from '../state/server-health.js';
 import type { ServerReport } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
@@ -30,9 +31,10 @@ export function noteProgress({ config, record, now }: State, health: ServerHealt
 }
 
 /** How many bytes of the master's writes a successor may be missing. Writes between two samples count as evenly spread. */
-export function allowedLagBytes({ config, record, serverHealth }: State): number {
+export function allowedLagBytes(state: State): number {
+  const { config, record } = state;
   const { maxLagBytes, maxLagMs } = config;
-  const progress = record.groupState === null ? [] : (serverHealth.get(record.groupState.master)?.progress ?? []);
+  const progress = masterHealth(state)?.progress ?? [];
   const [first, second] = progress;
   const last = progress.at(-1);
   if (maxLagMs === undefined || first === undefined || second === undefined || last === undefined) return maxLagBytes;

@@ -89,7 +89,7 @@ function mayKill(state: State, server: ServerId): boolean {
 /** The server that has replaced this one, or is about to; null if there is none. */
 function successorOf(state: State, server: ServerId): ServerId | null {
   const { groupState } = state.record;
-  if (groupState === null) return null;
+  if (groupState?.master === undefined) return null;
   const requested = requestedSuccessor(state, server);
   if (requested !== null) return requested;
   if (groupState.phase === 'promoting') return groupState.target === server ? null : groupState.target;

@@ -6,7 +6,7 @@ import { isRepeated, recentLosses } from '../state/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
 import { currentRestore } from '../state/restore.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../state/detector.js';
 import { activityOf, isReturning } from './activity.js';
@@ -27,9 +27,8 @@ export function isFailoverAllowed(state: State): boolean {
  * that has reached the high-water mark may then be missing every write since that report.
  */
 export function awaitsSoleCopy(state: State): boolean {
-  const master = state.record.groupState?.master;
-  if (master === undefined || state.config.resyncsByItself !== true) return false;
-  const health = healthOf(state, master);
+  const health = masterHealth(state);
+  if (health === null || state.config.resyncsByItself !== true) return false;
   const { isFenced, refusal, countedReplicas = [] } = health.report ?? {};
   if (isFenced !== false || refusal !== null || countedReplicas.length > 0 || !isReturning(state, health)) return false;
   return othersOf(state, health).every(({ linkedAtMs }) => linkedAtMs + COUNTED_AFTER_MS < (health.reportedAtMs ?? 0));
@@ -46,20 +45,17 @@ const BUSY_AGAIN_MS = 300_000;
  * failover would only move it again. The master gets `rebootAfterMs` to finish.
  */
 export function isBusyAgain(state: State): boolean {
-  const { record, tenure, now } = state;
-  if (record.groupState === null || !tenure.followsBusyMaster) return false;
-  const { master } = record.groupState;
-  const [activity, silentMs] = [activityOf(state, master), missingMs(healthOf(state, master), now)];
+  const [{ tenure, now }, master] = [state, masterHealth(state)];
+  if (master === null || !tenure.followsBusyMaster) return false;
+  const [activity, silentMs] = [activityOf(state, master.server), missingMs(master, now)];
   if (activity !== 'slow-command' && activity !== 'saving') return false;
   return silentMs < state.config.rebootAfterMs && now - silentMs - state.tenureSinceMs < BUSY_AGAIN_MS;
 }
 
 /** A fixed master is replaced automatically only if it returns without its data, which would empty the replica. */
 export function awaitsOperator(state: State): boolean {
-  const master = state.record.groupState?.master;
-  if (master === undefined || !isMasterFixed(state)) return false;
-  const health = healthOf(state, master);
-  return !hasLostData(state, health) || isFixedMasterAhead(state, health);
+  const master = isMasterFixed(state) ? masterHealth(state) : null;
+  return master !== null && (!hasLostData(state, master) || isFixedMasterAhead(state, master));
 }
 
 /**
@@ -67,13 +63,11 @@ export function awaitsOperator(state: State): boolean {
  * without its data, which would empty the replicas. A crash loop counts as one outage from its first crash.
  */
 export function isLossUnconfirmed(state: State): boolean {
-  const { config, isOdown, odownReportedAtMs, now, record, tenure } = state;
-  const confirmedMs = now - (config.confirmDelayMs ?? 0);
-  if (!isOdown || record.groupState === null || odownReportedAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
-    return false;
-  const { master } = record.groupState;
-  if (isRepeated(tenure.crashes, confirmedMs) || localVerdict(state, master) !== null) return false;
-  return !hasLostData(state, healthOf(state, master));
+  const { config, isOdown, odownReportedAtMs, now, tenure } = state;
+  const [master, confirmedMs] = [isOdown ? masterHealth(state) : null, now - (config.confirmDelayMs ?? 0)];
+  if (master === null || odownReportedAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay')) return false;
+  if (isRepeated(tenure.crashes, confirmedMs) || localVerdict(state, master.server) !== null) return false;
+  return !hasLostData(state, master);
 }
 
 /** The delay between consecutive automatic failovers. */
@@ -91,11 +85,10 @@ const BACKOFF = { free: 3, firstMs: 10_000, maxMs: 300_000 };
 
 /** The active backoff, if any. Promotion of a server that has not failed is never delayed. */
 export function currentBackoff(state: State): Backoff | null {
-  const { groupState } = state.record;
-  const failovers = recentLosses(state).length;
-  if (groupState?.phase !== 'stable' || failovers < BACKOFF.free) return null;
+  const [master, failovers] = [stableMaster(state), recentLosses(state).length];
+  if (master === null || failovers < BACKOFF.free) return null;
   const delayMs = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
-  if (state.now - state.tenureSinceMs >= delayMs || hasLostData(state, healthOf(state, groupState.master))) return null;
+  if (state.now - state.tenureSinceMs >= delayMs || hasLostData(state, healthOf(state, master))) return null;
   const [successor] = successors(state);
   return successor === undefined || pastFailureOf(state, successor) === null ? null : { successor, failovers, delayMs };
 }

@@ -21,7 +21,7 @@ import {
 } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isHeardByOthers, isPresent, missedAtMs } from '../members/members.js';
+import { isPresent, missedAtMs, isHeard } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import {
   backPressureMs,
@@ -35,8 +35,8 @@ import {
 } from '../members/pace.js';
 import { heartbeatMsOf } from '../members/liveness.js';
 import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
-import { healthyReport, isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
-import { healthOf } from '../state/server-health.js';
+import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
+import { healthOf, masterHealth } from '../state/server-health.js';
 import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
@@ -73,7 +73,7 @@ const MASTER_PING_MS = { min: 400, perGroup: 200 };
 function probesPerPeriod(state: State, { server, evidence }: ServerHealth): number {
   const { record, config, periods, liveness } = state;
   if (server !== record.groupState?.master || evidence !== null) return 1;
-  if (config.isCluster === true || config.localProbeFactor !== undefined) return 1;
+  if (config.localProbeFactor !== undefined) return 1;
   const intervalMs = Math.max(MASTER_PING_MS.min, MASTER_PING_MS.perGroup * liveness.groups.size);
   const count = Math.floor(periods.probeMs / intervalMs);
   return count > 1 && !isLocalServer(state, server) ? count : 1;
@@ -181,9 +181,9 @@ const POSTPONED_REPORTS = { waits: 8, maxMs: 60_000 };
 
 /** Late rounds would all ask for reports, which cost several times as much as pings, and so they would stay late. */
 function areReportsPostponed(state: State): boolean {
-  const { record, liveness, now } = state;
-  if (record.groupState === null || !isOverloaded(liveness.load)) return false;
-  const ageMs = now - (healthOf(state, record.groupState.master).reportedAtMs ?? Number.NEGATIVE_INFINITY);
+  const { liveness, now } = state;
+  if (!isOverloaded(liveness.load)) return false;
+  const ageMs = now - (masterHealth(state)?.reportedAtMs ?? Number.NEGATIVE_INFINITY);
   return (
     ageMs < Math.min(POSTPONED_REPORTS.maxMs, reportPeriodMs(state) + POSTPONED_REPORTS.waits * waitMs(liveness.load))
   );
@@ -215,7 +215,6 @@ function probe(state: State, health: ServerHealth): void {
   health.askedAtMs = state.now;
   health.isReportWanted = false;
   const { server } = health;
-  if (state.config.isCluster === true) return onProbeResult(state, server, healthyReport(server, null));
   const fullSync = depth === 'report' ? fullSyncRuleOf(state, server) : null;
   emit(state, { kind: 'probe', server, depth, timeoutMs: timeoutMs(state, server), ...(fullSync && { fullSync }) });
 }
@@ -230,7 +229,7 @@ const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 /** While nothing changes, a full report is needed only periodically. */
 function isPingEnough(state: State, health: ServerHealth): boolean {
-  if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
+  if (health.isReportWanted || health.reportedAtMs === null || !isIdle(state) || !isHealthy(state, health))
     return false;
   if (state.sleep.phase === 'asleep') return true;
   return state.now - health.reportedAtMs < reportPeriodMs(state) - state.periods.slackMs;
@@ -248,26 +247,19 @@ export function isHealthy(state: State, health: ServerHealth): boolean {
 
 /** Whether the server matches the group state: a writable master, or a replica connected to the master. */
 function isAsInGroupState({ record: { groupState } }: State, { report, server }: ServerHealth): boolean {
-  if (groupState === null || report === null) return false;
+  if (groupState?.master === undefined || report === null) return false;
   if (server === groupState.master)
     return report.role === 'master' && report.isFenced !== true && report.refusal === null;
   return isLinkedTo(report, groupState.master);
 }
 
 /** Whether no change is in progress, and the local server is being neither fenced nor unfenced. */
-export function isAtRest({
-  corrections,
-  leadership,
-  fence,
-  isRecovering,
-  record,
-  requests,
-  unreportedSwitch,
-}: State): boolean {
-  const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
+export function isIdle(state: State): boolean {
+  const { corrections, leadership, fence, isRecovering, record, requests, unreportedSwitch } = state;
+  const isResting = leadership.state === 'idle' || leadership.state === 'leading';
   const isGuardIdle = fence.state !== 'fencing' && fence.state !== 'unfencing';
   const isQuiescent = unreportedSwitch === null && corrections.size === 0 && requests.size === 0;
-  return isIdle && isGuardIdle && isQuiescent && !isRecovering && record.groupState?.phase === 'stable';
+  return isResting && isGuardIdle && isQuiescent && !isRecovering && record.groupState?.phase === 'stable';
 }
 
 /** Updates each server's sdown verdict and reports changes. */
@@ -398,7 +390,7 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
 }
 
 function orphanedMs(state: State, localMonitor: MonitorId | null): number {
-  if (localMonitor === null || isPresent(state, localMonitor) || isHeardByOthers(state, localMonitor)) return 0;
+  if (localMonitor === null || isHeard(state, localMonitor)) return 0;
   return state.now - Math.max(missedAtMs(state, localMonitor), state.pace.suspendedAtMs);
 }
 

@@ -38,8 +38,9 @@ function mayBeMissed(state: State, master: ServerId): boolean {
  * The local monitor of an abandoned master, if it still reaches it. Null just after a link change, when the others may
  * be about to reach the master again.
  */
-export function soleObserver(state: State, master: ServerId): MonitorId | null {
-  if (!isAbandoned(state, master) || hasNewLink(state)) return null;
+export function soleObserver(state: State): MonitorId | null {
+  const master = state.record.groupState?.master;
+  if (master === undefined || !isAbandoned(state, master) || hasNewLink(state)) return null;
   const localMonitor = localMonitorOf(state, master);
   const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
   return seen === undefined || isUnreachable(seen.view) ? null : localMonitor;

@@ -5,7 +5,7 @@ import { serversOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, masterHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasFreshReport, peerHighWaterMarks } from './successor.js';
 import { neededWitnesses } from './witnesses.js';
@@ -14,7 +14,7 @@ import { neededWitnesses } from './witnesses.js';
 export function mayRollBack(state: State): boolean {
   const { groupState, highWaterMark } = state.record;
   if (groupState?.phase !== 'promoting') return true;
-  const former = healthOf(state, groupState.master).report?.position ?? highWaterMark ?? peerHighWaterMarks(state)[0];
+  const former = masterHealth(state)?.report?.position ?? highWaterMark ?? peerHighWaterMarks(state)[0];
   const isWitness = (report: ServerReport | null): boolean => {
     const position = report?.position ?? null;
     return former !== undefined && position !== null && sharedLineage(former, position) === position.lineage;

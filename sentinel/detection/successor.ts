@@ -26,7 +26,7 @@ import {
   type Rules,
 } from './selection.js';
 import type { State } from '../state/state.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
 import { isReplayed, isReturning } from './activity.js';
 import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from './past-failures.js';
@@ -225,10 +225,10 @@ export function canBeHeldBack(state: State, server: ServerId): boolean {
  * service, and discard the writes that the server lacks.
  */
 export function isFutile(state: State, server: ServerId): boolean {
-  const [{ groupState }, localMonitor] = [state.record, localMonitorOf(state, server)];
-  if (groupState?.phase !== 'stable' || localMonitor === null) return false;
+  const [master, localMonitor] = [stableMaster(state), localMonitorOf(state, server)];
+  if (master === null || localMonitor === null) return false;
   const lacksVoters = isPresent(state, localMonitor) && !hearsEnough(state, localMonitor);
-  return lacksVoters && !isLost(state, viewsOf(state, groupState.master));
+  return lacksVoters && !isLost(state, viewsOf(state, master));
 }
 
 /** Why the server cannot replace the master; null if it can. */
@@ -403,9 +403,9 @@ function toleratedLagBytes(state: State): number {
 
 function rulesOf(state: State, allowance: Allowance, lagBytes = toleratedLagBytes(state)): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
-  const { groupState, highWaterMark } = isChoosing ? { ...state.record, ...state.votedHighWaterMark } : state.record;
+  const { highWaterMark } = (isChoosing ? state.votedHighWaterMark : null) ?? state.record;
   const allowedBytes = Math.max(lagBytes, allowance.acceptLossBytes);
-  const lostAtMs = groupState === null ? null : state.serverHealth.get(groupState.master)?.downReportedAtMs;
+  const lostAtMs = masterHealth(state)?.downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
     highWaterMark,

@@ -29,8 +29,8 @@ export interface Detachment {
  */
 export function detachmentHere(state: State): Detachment | null {
   const { groupState } = state.record;
-  if (groupState?.phase !== 'promoting' || groupState.target === null || neededWitnesses(state) === 0) return null;
-  if (!isRuleOn(state.config, 'detach-witnesses')) return null;
+  if (groupState?.phase !== 'promoting' || groupState.master === undefined || groupState.target === null) return null;
+  if (neededWitnesses(state) === 0 || !isRuleOn(state.config, 'detach-witnesses')) return null;
   const stored = state.durable.groupState;
   if (stored?.phase !== 'promoting' || stored.epoch !== groupState.epoch) return null;
   const { master, epoch } = groupState;

@@ -8,8 +8,8 @@ import type { Outcome } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import type { Underway } from '../state/leadership.js';
-import { healthOf } from '../state/server-health.js';
+import type { Underway, Update } from '../state/leadership.js';
+import { healthOf, masterHealth } from '../state/server-health.js';
 import type { PendingRequest, State } from '../state/state.js';
 
 /** How long a removal waits for the replicas before it is refused, with nothing changed. */
@@ -64,10 +64,10 @@ function removedServerOf(state: State, { change }: PendingRequest): ServerId | n
 }
 
 /** Records the master's position, from its first report in which the leaving server acknowledges no more writes. */
-export function maybeMarkRemoval(state: State, leadership: Underway): Underway {
+export function maybeMarkRemoval(state: State, leadership: Underway<Update>): Underway<Update> {
   const { task, sinceMs } = leadership;
   const server = leavingServer(state);
-  if (task.kind !== 'members' || server === null) return leadership;
+  if (server === null) return leadership;
   probeOften(state);
   const report = masterReportSince(state, sinceMs);
   if (task.mark !== undefined || report?.acknowledgers?.includes(server) !== false || report.position === null)
@@ -76,10 +76,10 @@ export function maybeMarkRemoval(state: State, leadership: Underway): Underway {
 }
 
 /** Why a planned removal cannot complete yet, or null. */
-export function whyNotRemovable(state: State, { task }: Underway): Outcome | null {
-  const server = leavingServer(state);
-  if (task.kind !== 'members' || server === null) return null;
-  if (task.mark === undefined) return { kind: 'stillAcknowledging', server, master: task.master };
+export function whyNotRemovable(state: State, { task }: Underway<Update>): Outcome | null {
+  const [server, master] = [leavingServer(state), state.record.groupState?.master];
+  if (server === null || master === undefined) return null;
+  if (task.mark === undefined) return { kind: 'stillAcknowledging', server, master };
   return shortfall(state, server, task.mark);
 }
 
@@ -96,9 +96,7 @@ function shortfall(state: State, server: ServerId, mark: Position | null): Outco
 }
 
 function masterReportSince(state: State, sinceMs: number): ServerReport | null {
-  const master = state.record.groupState?.master;
-  if (master === undefined) return null;
-  const { report, reportedAtMs } = healthOf(state, master);
+  const { report = null, reportedAtMs = null } = masterHealth(state) ?? {};
   return report?.role === 'master' && reportedAtMs !== null && reportedAtMs > sinceMs ? report : null;
 }
 

@@ -3,16 +3,24 @@
 import { haveVotersChanged, isMember, serversOf, isCommitted, whyMuted } from '../kernel/index.js';
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
 import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
-import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
+import {
+  isChangingMembers,
+  isExecuting,
+  type Campaigning,
+  type Leadership,
+  type Looking,
+  type Underway,
+  type Write,
+} from '../state/leadership.js';
 import { isWinning, tally } from '../consensus/election.js';
 import { REMOVAL_TIMEOUT_MS, maybeMarkRemoval, whyNotRemovable } from './data-quorum.js';
 import { confirmByMs, needsFenceProof } from './fence-proof.js';
 import { highestKnown } from '../consensus/epoch-check.js';
 import { promiseMs } from '../model/config.js';
 import { fire, type LeadershipEvent } from './transitions.js';
-import { masterAfter, awaitedAction } from './underway.js';
+import { awaitedAction } from './underway.js';
 import { ANNOUNCE_TIMEOUT_MS, isLocalMonitorUnfencing, isMasterWritable } from '../fencing/master-writable.js';
-import { catchUpByMs, isCaughtUp, isStreaming, maybeMark } from './switchover.js';
+import { catchUpByMs, maybeMark, hasReachedMark, type SwitchingOver } from './switchover.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import { canPromote } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
@@ -90,59 +98,51 @@ function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {
 
 function whileUnderway(state: State, leadership: Underway): LeadershipEvent | null {
   if (leadership.write !== null) return whileWriting(state, leadership, leadership.write);
-  if (leadership.state === 'confirming') return whileConfirming(state, leadership);
   if (leadership.state === 'activating') return whileActivating(state, leadership);
-  if (leadership.promoted !== undefined && leadership.state === 'promoting') {
-    if (isVirtualAddressFree(state)) return { kind: 'done', position: leadership.promoted.position };
-    return state.now >= catchUpByMs(state, leadership) ? { kind: 'timeout' } : null;
-  }
-  return leadership.state === 'preparing' || leadership.state === 'synchronizing'
-    ? whileCatchingUp(state, leadership)
-    : null;
-}
-
-function whileConfirming(state: State, leadership: Underway): LeadershipEvent | null {
+  if (isExecuting(leadership, 'switchover')) return whileSwitching(state, leadership);
+  if (leadership.state !== 'confirming' || !isExecuting(leadership, 'failover')) return null;
   if (!needsFenceProof(state, leadership)) return { kind: 'fenced' };
   return state.now >= confirmByMs(state, leadership) ? { kind: 'timeout' } : null;
 }
 
-function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
-  const marked = maybeMark(state, leadership);
-  state.leadership = marked;
-  // After a suspension the latest responses may be stale, so the timeout is checked first.
-  if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };
-  if (leadership.state === 'preparing' && isStreaming(state, marked)) return { kind: 'streaming' };
-  if (leadership.state === 'synchronizing' && isCaughtUp(state, marked)) return whenCaughtUp(state, marked);
-  // If the master has restarted empty, the replicas are about to lose their data too.
-  if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
-  if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
-  return null;
+function whileSwitching(state: State, leadership: SwitchingOver): LeadershipEvent | null {
+  const { promoted, state: phase } = leadership;
+  if (phase === 'preparing' || phase === 'synchronizing') return whileCatchingUp(state, leadership);
+  if (phase !== 'promoting' || promoted === undefined) return null;
+  if (isVirtualAddressFree(state)) return { kind: 'done', position: promoted.position };
+  return state.now >= catchUpByMs(state, leadership) ? { kind: 'timeout' } : null;
 }
 
-/** The master is not demoted for a successor that has lost its monitor since the request was accepted. */
-function whenCaughtUp(state: State, { task }: Underway): LeadershipEvent {
-  const server = masterAfter(task);
-  if (canPromote(state, server)) return { kind: 'caughtUp' };
-  return { kind: 'failed', abortCause: { kind: 'localMonitorAbsent', server } };
+function whileCatchingUp(state: State, leadership: SwitchingOver): LeadershipEvent | null {
+  const isPreparing = leadership.state === 'preparing';
+  const marked = isPreparing ? maybeMark(state, leadership) : leadership;
+  const { former, target } = marked.task;
+  state.leadership = marked;
+  // After a suspension the latest responses may be stale, so the timeout is checked first.
+  if (state.now >= catchUpByMs(state, marked)) return { kind: 'timeout' };
+  const hasReached = hasReachedMark(state, marked);
+  if (hasReached && isPreparing && healthOf(state, target).report?.hasBacklog !== true) return { kind: 'streaming' };
+  if (hasReached && !isPreparing) {
+    // The master is not demoted for a successor that has lost its monitor since the request was accepted.
+    const abortCause = { kind: 'localMonitorAbsent', server: target } as const;
+    return canPromote(state, target) ? { kind: 'caughtUp' } : { kind: 'failed', abortCause };
+  }
+  // If the master has restarted empty, the replicas are about to lose their data too.
+  if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
+  hurry(state, [former, target]);
+  return null;
 }
 
 function whileActivating(state: State, leadership: Underway): LeadershipEvent | null {
   if (isMasterWritable(state)) return { kind: 'writable' };
   if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS) return { kind: 'timeout' };
   // Probes would only slow down the local monitor while it unfences the master.
-  if (!isLocalMonitorUnfencing(state))
-    hurry(
-      state,
-      serversOf(state).filter((server) => !healthOf(state, server).isDown),
-    );
+  const servers = serversOf(state).filter((server) => !healthOf(state, server).isDown);
+  if (!isLocalMonitorUnfencing(state)) hurry(state, servers);
   return null;
 }
 
-function whileWriting(
-  state: State,
-  leadership: Underway,
-  write: NonNullable<Underway['write']>,
-): LeadershipEvent | null {
+function whileWriting(state: State, leadership: Underway, write: Write): LeadershipEvent | null {
   if (isCommitted(state)) return whileRecorded(state, leadership);
   const isLate = state.now - leadership.sinceMs >= recordingMs(state, leadership) && !isBeingStored(state, write);
   if (leadership.state === 'recording' && isLate) return { kind: 'timeout' };
@@ -151,6 +151,7 @@ function whileWriting(
 
 /** A removal stays pending until the remaining replicas have every write that the departing one acknowledged. */
 function whileRecorded(state: State, leadership: Underway): LeadershipEvent | null {
+  if (!isChangingMembers(leadership)) return { kind: 'recorded' };
   const marked = maybeMarkRemoval(state, leadership);
   state.leadership = marked;
   if (whyNotRemovable(state, marked) === null) return { kind: 'recorded' };
@@ -162,8 +163,8 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
  * The timeout for storing the plan on a majority. A voter that promised a lease under an older set of voters accepts
  * another membership change only after that lease expires. A restarted voter waits for the longest on its disk.
  */
-function recordingMs(state: State, { task }: Underway): number {
-  return 3 * writeMs(state) + (task.kind === 'members' ? longestLeaseMs(state) : 0);
+function recordingMs(state: State, leadership: Underway): number {
+  return 3 * writeMs(state) + (isChangingMembers(leadership) ? longestLeaseMs(state) : 0);
 }
 
 function longestLeaseMs(state: State): number {

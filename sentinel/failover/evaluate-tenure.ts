@@ -13,7 +13,7 @@ import type { Evidence } from '../model/message.js';
 import { STABLE_MS, isRepeated, noteCrash } from '../state/failures.js';
 import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */
@@ -21,10 +21,8 @@ const REPLICATED_MS = 1000;
 
 /** The local monitor abandons a master that keeps failing, provided that another server would do better. */
 export function evaluateTenure(state: State): void {
-  const { groupState } = state.record;
-  if (groupState?.phase !== 'stable' || isDataReplaced(state)) return;
-  const { master } = groupState;
-  const { tenure } = state;
+  const [{ tenure }, master] = [state, stableMaster(state)];
+  if (master === null || isDataReplaced(state)) return;
   const health = healthOf(state, master);
   // With a small quorum, a partitioned monitor would mistake its own isolation for a crash.
   const isLost = state.isOdown && isUnusable(health) && countAgreeing(state, master) >= needed(state);

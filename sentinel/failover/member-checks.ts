@@ -49,7 +49,7 @@ export function impossibleMemberChange(state: State, change: MemberChange): Outc
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;
-  if (state.isOdown || healthOf(state, master).isDown) return masterDown(state, master);
+  if (master !== undefined && (state.isOdown || healthOf(state, master).isDown)) return masterDown(state, master);
   if (change.kind === 'remove' && change.server === master) {
     return { kind: 'memberIsMaster', master, others: serversOf(state).filter((server) => server !== master) };
   }

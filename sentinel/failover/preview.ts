@@ -86,18 +86,22 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
       const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
-    case 'update':
-      return { kind: 'newOrder', master: task.master, order: task.order };
-    default:
-      return { kind: 'answered', outcome: { kind: 'noMaster' } };
+    default: {
+      const { master, order } = task?.kind === 'update' ? task.proposed : {};
+      return master && order
+        ? { kind: 'newOrder', master, order }
+        : { kind: 'answered', outcome: { kind: 'noMaster' } };
+    }
   }
 }
 
 function resetPreview(state: State): Preview {
   const plan = absence(state) ?? planReset(state);
   if (plan.kind !== 'plan') return { kind: 'answered', outcome: plan };
-  const { lost, members, master, waitMs } = plan;
-  const promotion = plan.isPromotion ? lossBy(state, master, members.order) : null;
+  const { lost, members, successor, waitMs } = plan;
+  const master = successor ?? state.record.groupState?.master;
+  if (master === undefined) return { kind: 'answered', outcome: { kind: 'noMaster' } };
+  const promotion = successor && lossBy(state, successor, members.order);
   return { kind: 'reset', lost, voters: members.voters, master, promotion, waitMs };
 }
 

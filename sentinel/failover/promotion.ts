@@ -1,21 +1,29 @@
 // The steps from a recorded plan to a writable master: promote, retry, record the result and unfence.
 
-import { soleVoterOf, kernel } from '../kernel/index.js';
-import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
-import { approach, rollBack } from './switchover.js';
+import { soleVoterOf, kernel, serversOf } from '../kernel/index.js';
+import {
+  isExecuting,
+  type Leadership,
+  type Task,
+  type Idle,
+  type Leading,
+  type Underway,
+  type Failover,
+  type Switchover,
+} from '../state/leadership.js';
+import { rollBack } from './switchover.js';
 import { needsFenceProof } from './fence-proof.js';
 import { begin } from './after-election.js';
 import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
-import { nextGroupState } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { AbortCause } from '../model/outcome.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
-import { endRequests, finishRequests } from './request-replies.js';
+import { finishRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { leasableMaster, noteFailedFailover } from '../detection/busy-master.js';
 import { chooseSuccessor, isSeenPromoted } from '../detection/successor.js';
-import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
+import { proceed, proceedPromoting, commit, giveUp } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { maybeReportLoss } from '../detection/high-water-mark.js';
 import { probeNow, withKnownAncestors } from '../detection/probe.js';
@@ -28,28 +36,21 @@ const TRIES = 2;
 
 /** Executes the plan once a majority has it on disk. */
 export function afterRecording(state: State, leadership: Underway): Leadership {
+  if (isExecuting(leadership, 'failover'))
+    return needsFenceProof(state, leadership)
+      ? proceed(state, leadership, 'confirming')
+      : proceedPromoting(state, leadership);
   const { task } = leadership;
-  if (needsFenceProof(state, leadership)) return proceed(state, leadership, 'confirming');
-  if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
-  if (task.kind === 'switchover') return approach(state, leadership);
-  if (task.kind === 'members') return enterMembers(state, leadership, task);
-  if (task.kind !== 'amend' || task.decided === null) return finish(state, leadership);
-  const decision = { phase: 'stable', master: task.master, target: null, amendment: task.decided } as const;
-  return proceedWriting(state, leadership, 'committing', nextGroupState(state, leadership.epoch, decision));
+  if (task.kind !== 'update') return proceed(state, leadership, 'preparing');
+  return task.decided === undefined ? finish(state, leadership) : commit(state, leadership, task.decided);
 }
 
-/** Both majorities have agreed, so the new membership replaces the old. */
-function enterMembers(state: State, leadership: Underway, task: Extract<Task, { kind: 'members' }>): Leadership {
-  if ((state.record.groupState?.next ?? null) === null) return finish(state, leadership);
-  const stable = { phase: 'stable', master: task.master, target: null } as const;
-  const groupState = nextGroupState(state, leadership.epoch, { ...stable, members: task.next, next: null });
-  return proceedWriting(state, leadership, 'committing', groupState);
-}
+type Promoting = Underway<Failover | Switchover>;
 
 /** Records the successor as master. */
-export function onPromoted(state: State, leadership: Underway, event: { position: Position | null }): Underway {
+export function onPromoted(state: State, leadership: Promoting, event: { position: Position | null }): Underway {
   const { task } = leadership;
-  const target = masterAfter(task);
+  const { target, order = serversOf(state) } = task;
   emitEvent(state, { kind: 'serverPromoted', server: target });
   const position = withKnownAncestors(state, event.position);
   // PostgreSQL drops a partial record when it is promoted, so the earlier position counts too.
@@ -60,17 +61,10 @@ export function onPromoted(state: State, leadership: Underway, event: { position
     maybeReportLoss(state, target, [position, isSame ? before : null]);
   }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
-  const order = 'order' in task && task.order !== null ? { order: task.order } : {};
   // A leader that resumes a promotion does not know whether its predecessor named a source.
   const mayHaveFetched = task.kind === 'failover' && (task.source !== undefined || task.cause === 'resumed');
-  const groupState = nextGroupState(state, leadership.epoch, {
-    phase: 'stable',
-    master: target,
-    target: null,
-    firstPosition: mayHaveFetched ? (position ?? undefined) : undefined,
-    ...order,
-  });
-  const settling = proceedWriting(state, leadership, 'committing', groupState);
+  const firstPosition = mayHaveFetched ? (position ?? undefined) : undefined;
+  const settling = commit(state, leadership, { master: target, order, firstPosition });
   kernel.annotate(state, { highWaterMark: position });
   state.votedHighWaterMark = null;
   return settling;
@@ -87,18 +81,17 @@ function includeSource(state: State, source: ServerId | undefined): void {
  * Retries the same server once, then tries the next; a switchover is rolled back instead. A promotion that timed out
  * has succeeded if the server now reports the master role, since it may already accept writes.
  */
-export function onPromotionFailed(state: State, leadership: Underway, event: { abortCause: AbortCause }): Leadership {
+export function onPromotionFailed(state: State, leadership: Promoting, event: { abortCause: AbortCause }): Leadership {
   const { task } = leadership;
-  const seen = healthOf(state, masterAfter(task)).report;
+  const seen = healthOf(state, task.target).report;
   // A former master reports that role without having consulted any witness.
-  const isPromoted = isSeenPromoted(state, masterAfter(task)) && neededWitnesses(state) === 0;
+  const isPromoted = isSeenPromoted(state, task.target) && neededWitnesses(state) === 0;
   if (seen !== null && isPromoted) return onPromoted(state, leadership, seen);
-  if (task.kind !== 'failover') return rollBack(state, leadership, event);
+  if (task.kind !== 'failover') return rollBack(state, { ...leadership, task }, event);
   const tried = [...task.tried, task.target];
   const isWorthAnother = tried.filter((server) => server === task.target).length < TRIES;
-  if (isWorthAnother && !healthOf(state, task.target).isDown) {
-    return proceedPromoting(state, { ...leadership, task: { ...task, tried } }, task.target);
-  }
+  if (isWorthAnother && !healthOf(state, task.target).isDown)
+    return proceedPromoting(state, { ...leadership, task: { ...task, tried } });
   return promoteNext(state, leadership, { ...task, tried });
 }
 
@@ -109,24 +102,14 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { a
 export function awaitActivation(state: State, leadership: Underway): Underway {
   const soleVoter = wantedSoleVoter(state);
   if (soleVoter === undefined || soleVoterOf(state) !== undefined) return proceed(state, leadership, 'activating');
-  const change = {
-    phase: 'stable',
-    master: masterAfter(leadership.task),
-    target: null,
-    amendment: { soleVoter },
-  } as const;
-  return proceedWriting(state, leadership, 'committing', nextGroupState(state, leadership.epoch, change));
+  return commit(state, leadership, { soleVoter });
 }
 
 /** Reports the task's completion, replies to its requests and returns to `leading`. */
 export function finish(state: State, leadership: Underway): Leading {
   const { task } = leadership;
-  if (task.kind === 'switchover') {
-    reportEnd(state, leadership, {
-      cause: task.request === null ? 'auto-switchover' : 'switchover',
-      outcome: 'done',
-    });
-  }
+  const cause = task.request === null ? 'auto-switchover' : 'switchover';
+  if (task.kind === 'switchover') reportEnd(state, leadership, { cause, outcome: 'done' });
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'rollback') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
   // A failed automatic switchover is retried with backoff.
@@ -138,28 +121,20 @@ export function finish(state: State, leadership: Underway): Leading {
   return { state: 'leading', epoch: leadership.epoch, sinceMs: state.now };
 }
 
-function promoteNext(state: State, leadership: Underway, task: Extract<Task, { kind: 'failover' }>): Underway | Idle {
+function promoteNext(state: State, leadership: Underway, task: Failover): Underway | Idle {
   const target = task.isForced === true ? null : chooseSuccessor(state, task.tried);
-  const { epoch, trail } = leadership;
-  if (target !== null) return begin(state, epoch, { task: { ...task, target }, trail });
+  if (target !== null) return begin(state, leadership, { ...task, target });
   noteFailedFailover(state);
-  const former = leasableMaster(state);
-  if (former !== null) {
-    const abortCause = { kind: 'notPromoted', server: task.target } as const;
-    return begin(state, epoch, {
-      task: { kind: 'rollback', master: former, abortCause, request: task.request },
-      trail,
-    });
-  }
+  const [former, abortCause] = [leasableMaster(state), { kind: 'notPromoted', server: task.target } as const];
+  if (former !== null)
+    return begin(state, leadership, { kind: 'rollback', target: former, abortCause, request: task.request });
   emitEvent(state, { kind: 'promotionFailed', server: task.target });
-  endRequests(state, { kind: 'promotionFailed', server: task.target });
-  backOffAfterFailure(state, state.periods.retryMs);
-  return { state: 'idle' };
+  return giveUp(state, { kind: 'promotionFailed', server: task.target });
 }
 
 /** Releases the writes held on the old master, now that clients can discover the current one. */
 function releaseWriters(state: State, task: Task): void {
-  if (task.kind === 'rollback') emit(state, { kind: 'resume', server: task.master, disconnectsClients: false });
+  if (task.kind === 'rollback') emit(state, { kind: 'resume', server: task.target, disconnectsClients: false });
   if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, disconnectsClients: true });
 }
 

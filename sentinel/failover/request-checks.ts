@@ -1,24 +1,31 @@
 // Validates operator requests, forwards them to the coordinator, and starts or expires them.
 
-import { leaseForbids, isMember, localMonitorOf, serversOf, votersOf, isEnough, send } from '../kernel/index.js';
+import { conflictOf, mayStore } from './conflicts.js';
+import { leaseForbids, isMember, serversOf, votersOf, isEnough, send } from '../kernel/index.js';
 import { admit } from '../members/connections.js';
 import { isDataReplaced } from '../state/restore.js';
 import { impossibleMemberChange, isNewMemberAwaited, invalidMemberChange, noopMemberChange } from './member-checks.js';
 import { requestReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
-import { isSavingCheckpoint, whyNoCheckpoint } from './checkpoint.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isUnusable, abstainsMsOf } from '../lease/lease.js';
-import { canLead, hasQuorum, isPresent, mutedReason, usableVoters, voterCounts } from '../members/members.js';
+import {
+  canLead,
+  hasQuorum,
+  isPresent,
+  mutedReason,
+  usableVoters,
+  voterCounts,
+  masterMonitor,
+} from '../members/members.js';
 import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { answer, isUnderway, requestTimeoutMs, whyNotNext } from './request-replies.js';
-import { unfinishedConflict } from './unfinished-conflict.js';
+import { answer, isUnderway, requestTimeoutMs } from './request-replies.js';
 import { isSpared } from '../detection/busy-master.js';
 import { isRefusing } from '../detection/selection.js';
 import { sendAll, type PendingRequest, type State } from '../state/state.js';
@@ -33,7 +40,7 @@ import {
 } from '../detection/successor.js';
 import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../detection/force.js';
 import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
 import { unchangedPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
 import { isMasterFixed } from '../members/fixed-master.js';
@@ -95,7 +102,7 @@ export function evaluateRequests(state: State): void {
       forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
       continue;
     }
-    if (isTooEarlyToCampaign(state) || isBeingFenced(state) || isSavingCheckpoint(state) || isAmending(state)) continue;
+    if (isTooEarlyToCampaign(state) || isBeingFenced(state) || isStoring(state) || isAmending(state)) continue;
     if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
     if (isNewMemberAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
@@ -167,16 +174,19 @@ function isLateReplicaAwaited(state: State, change: Change, sinceMs: number): bo
 
 /** Whether a lost master on this host has yet to be fenced, which takes precedence over requests. */
 function isBeingFenced(state: State): boolean {
-  const { groupState } = state.record;
-  if (groupState === null || !state.isOdown) return false;
-  return !isFencedHere(state, groupState.master) && !isSpared(state, groupState.master);
+  const master = state.record.groupState?.master;
+  return master !== undefined && state.isOdown && !isFencedHere(state) && !isSpared(state, master);
 }
 
 /** Whether this monitor is recording changed settings on its own initiative. That is brief, so requests wait for it. */
 function isAmending({ leadership }: State): boolean {
   if (leadership.state === 'looking') return leadership.cause === 'amend';
   if (leadership.state === 'campaigning') return leadership.intent.kind === 'amend';
-  return 'task' in leadership && leadership.task.kind === 'amend' && leadership.task.request === null;
+  return 'task' in leadership && leadership.task.kind === 'update' && leadership.task.request === null;
+}
+
+function isStoring({ requests }: State): boolean {
+  return [...requests.values()].some((request) => request.change.kind === 'store' && isUnderway(request));
 }
 
 /** Handles the reply to a forwarded request. */
@@ -203,8 +213,7 @@ export function expireRequests(state: State): void {
  */
 function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
-  const master = state.record.groupState?.master;
-  const localMonitor = master === undefined ? null : localMonitorOf(state, master);
+  const localMonitor = masterMonitor(state);
   const coordinator = to ?? self;
   const leftMs = Math.ceil(abstainsMsOf(state, coordinator));
   if (coordinator === localMonitor && leftMs > 0) return { kind: 'coordinatorAbstains', coordinator, leftMs };
@@ -221,7 +230,7 @@ function coordinatorOf(state: State): MonitorId {
   const localMonitor = usableLocalMonitor(state);
   if (localMonitor !== null) return localMonitor;
   // No lease binds the voters of the cluster, so its requests need not depend on a leader that may be gone.
-  if (state.config.isCluster === true && canLead(state)) return state.config.self;
+  if (serversOf(state).length === 0 && canLead(state)) return state.config.self;
   const usable = usableVoters(state);
   const leader = usable.find((voter) => (state.peers.get(voter)?.heartbeat?.leads ?? null) !== null);
   return leader ?? (canLead(state) ? state.config.self : (usable[0] ?? state.config.self));
@@ -229,8 +238,7 @@ function coordinatorOf(state: State): MonitorId {
 
 /** The master's local monitor, if it is present and able to vote. */
 function usableLocalMonitor(state: State): MonitorId | null {
-  const { groupState } = state.record;
-  const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
+  const localMonitor = masterMonitor(state);
   return localMonitor !== null && usableVoters(state).includes(localMonitor) ? localMonitor : null;
 }
 
@@ -251,7 +259,7 @@ export function absence(state: State): Outcome | null {
 /** Why the request is invalid, or null. */
 function mistake(state: State, change: Change): Outcome | null {
   if (change.kind === 'add' || change.kind === 'remove') return invalidMemberChange(state, change);
-  if (change.kind === 'checkpoint') return whyNoCheckpoint(state, change.expected);
+  if (change.kind === 'store') return mayStore(state) ? null : { kind: 'failoverUnderway' };
   const known = serversOf(state);
   const server =
     change.kind === 'restore' ? change.restore?.server : change.kind === 'force' ? change.server : undefined;
@@ -278,16 +286,16 @@ function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
 
 /** The outcome if the request is already satisfied, or null. */
 function settled(state: State, change: Change): Outcome | null {
-  const { groupState } = state.record;
   if (change.kind === 'add' || change.kind === 'remove') return noopMemberChange(state, change);
   if (change.kind === 'pause') return unchangedPause(state, change);
   // A master that is down keeps its place in the group state, but the request is not fulfilled.
-  if (groupState?.phase !== 'stable' || healthOf(state, groupState.master).isDown) return null;
-  if (change.kind === 'force' && change.server === groupState.master && !isDataReplaced(state))
-    return { kind: 'masterSettled', master: groupState.master };
-  if (change.kind !== 'order') return null;
-  if (!isSameOrder(change.order, groupState.order) || groupState.master !== change.order[0]) return null;
-  return { kind: 'orderSet', order: groupState.order, master: groupState.master, isNew: false };
+  const master = stableMaster(state);
+  if (master === null || healthOf(state, master).isDown) return null;
+  if (change.kind === 'force' && change.server === master && !isDataReplaced(state))
+    return { kind: 'masterSettled', master };
+  if (change.kind !== 'order' || !isSameOrder(change.order, serversOf(state)) || master !== change.order[0])
+    return null;
+  return { kind: 'orderSet', order: change.order, master, isNew: false };
 }
 
 /** The refusal while another change is in progress. An identical request joins the running one instead. */
@@ -302,77 +310,59 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   }
   const running = [...state.requests].find(([id, request]) => id !== asId && isUnderway(request))?.[1];
   if (running === undefined) return isAmending(state) ? null : { kind: 'failoverUnderway' };
-  if (running.change.kind === 'checkpoint') return null;
+  if (running.change.kind === 'store') return null;
   return isSameChange(running.change, change) ? null : { kind: 'otherRequest', change: running.change };
 }
 
 /** Why the requested change is impossible now; null if it is possible. */
 function impossible(state: State, change: Change): Outcome | null {
-  const { groupState } = state.record;
-  const conflict = unfinishedConflict(state, change);
-  if (conflict !== null) return conflict;
-  if (change.kind === 'restore') return groupState === null ? { kind: 'noMaster' } : null;
+  const conflict = conflictOf(state, change);
+  if (conflict !== null || change.kind === 'reset' || change.kind === 'store') return conflict;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
-  if (change.kind === 'pause') return impossiblePause(state, change.pause);
-  if (change.kind === 'reset') return null;
-  if (change.kind === 'checkpoint') return whyNoCheckpoint(state, change.expected);
-  // This monitor may have missed a revision, so the leader checks again after its election.
-  if (change.kind === 'configure') return whyNotNext(state, change.configuration);
-  if (change.kind === 'force') return impossibleForce(state, change.server);
-  if (change.kind !== 'failover') return impossibleMemberChange(state, change);
-  if (groupState === null) return { kind: 'noMaster' };
-  const { master } = groupState;
+  if (change.kind === 'add' || change.kind === 'remove') return impossibleMemberChange(state, change);
+  const master = state.record.groupState?.master;
+  if (master === undefined) return { kind: 'noMaster' };
+  if (change.kind === 'restore') return null;
+  if (change.kind === 'pause') return impossiblePause(state, master, change.pause);
+  if (change.kind === 'force') return impossibleForce(state, master, change.server);
   if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
   if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterSuspect', master };
   if (state.isOdown && isUnstoppable(state)) return masterNotStopped(state, master);
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
-  if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
-  return noReplica(state);
+  return serversOf(state).length === 1 ? { kind: 'onlyServer', server: master } : noReplica(state);
 }
 
 /** Force overrides the eligibility rules, but never those that stop the old master from accepting writes. */
-function impossibleForce(state: State, server: ServerId): Outcome | null {
-  const { groupState } = state.record;
-  if (groupState === null) return { kind: 'noMaster' };
-  const { master } = groupState;
-  if (!state.isOdown && groupState.phase !== 'promoting') {
-    if (groupState.phase === 'switchover') return { kind: 'changeEnding' };
-    return healthOf(state, master).isDown || isDataReplaced(state)
-      ? { kind: 'masterSuspect', master }
-      : { kind: 'masterUp', master, server };
+function impossibleForce(state: State, master: ServerId, server: ServerId): Outcome | null {
+  const phase = state.record.groupState?.phase;
+  if (!state.isOdown && phase !== 'promoting') {
+    if (phase === 'switchover') return { kind: 'changeEnding' };
+    const isSuspect = healthOf(state, master).isDown || isDataReplaced(state);
+    return isSuspect ? { kind: 'masterSuspect', master } : { kind: 'masterUp', master, server };
   }
   const unfit = whyNotForcible(state, server);
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
 }
 
-/**
- * A pause is recorded under the current master, so a lost one must be replaced first. Resuming triggers that failover.
- */
-function impossiblePause(state: State, pause: Pause | null): Outcome | null {
-  const { groupState } = state.record;
-  if (groupState === null) return { kind: 'noMaster' };
+/** A pause is recorded under the current master, so a lost one must be replaced first. Resuming triggers that failover. */
+function impossiblePause(state: State, master: ServerId, pause: Pause | null): Outcome | null {
   if (!state.isOdown) return null;
-  if (pause !== null || isMasterFixed(state) || isUnstoppable(state)) return masterDown(state, groupState.master);
+  if (pause !== null || isMasterFixed(state) || isUnstoppable(state)) return masterDown(state, master);
   return successors(state).length > 0 ? null : noReplica(state);
 }
 
-function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | null {
-  const { groupState } = state.record;
-  const [first] = order;
+function impossibleOrder(state: State, [first]: readonly ServerId[]): Outcome | null {
+  const master = masterHealth(state);
   if (first === undefined) return { kind: 'serversMissing', servers: [] };
-  if (groupState !== null && state.isOdown && isUnusable(healthOf(state, groupState.master)))
-    return masterDown(state, groupState.master);
-  if (groupState?.master !== first && isNeverPromoted(state.config, first)) {
+  if (master !== null && state.isOdown && isUnusable(master)) return masterDown(state, master.server);
+  if (master?.server !== first && isNeverPromoted(state.config, first))
     return { kind: 'serverUnfit', server: first, unfit: 'never-promote' };
-  }
-  if (groupState === null || groupState.master === first) {
+  if (master === null || master.server === first)
     return isReachable(state, first) ? null : { kind: 'serverSilent', server: first };
-  }
-  if (healthOf(state, groupState.master).isDown) return masterDown(state, groupState.master);
+  if (master.isDown) return masterDown(state, master.server);
   const unfit = whyUnfit(state, first);
-  if (unfit !== null) return { kind: 'serverUnfit', server: first, unfit };
-  return writeLoss(state, groupState.master, [first]);
+  return unfit === null ? writeLoss(state, master.server, [first]) : { kind: 'serverUnfit', server: first, unfit };
 }
 
 /** Refuses a switchover that would make the group unwritable. `fit` lists the eligible servers, best first. */
@@ -388,12 +378,5 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 }
 
 function isSameChange(a: Change, b: Change): boolean {
-  if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
-  if (a.kind === 'reset' || b.kind === 'reset' || a.kind === 'configure' || b.kind === 'configure') return false;
-  if (a.kind === 'restore' || b.kind === 'restore' || a.kind === 'checkpoint' || b.kind === 'checkpoint') return false;
-  if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
-  if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
-  if (a.kind === 'failover') return b.kind === 'failover' && a.isPlanned === b.isPlanned;
-  if (b.kind === 'order' || b.kind === 'failover') return false;
-  return a.kind === b.kind && a.monitor === b.monitor && a.server === b.server;
+  return JSON.stringify(a) === JSON.stringify(b);
 }

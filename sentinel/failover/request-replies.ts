@@ -2,16 +2,13 @@
 
 import { send } from '../kernel/index.js';
 import type { Task } from '../state/leadership.js';
-import type { Configuration } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
-import { impossibleLevel } from '../members/feature-level.js';
 import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, type PendingRequest, type State } from '../state/state.js';
-import { masterAfter } from './underway.js';
 
 /** Allows a switchover several consensus rounds and time to catch up. */
 export function requestTimeoutMs(state: State): number {
@@ -49,30 +46,18 @@ export function finishRequests(state: State, task: Task): void {
   endRequests(state, outcomeOf(state, task));
 }
 
-/** Why the revision cannot follow the one that this monitor has, or null. */
-export function whyNotNext(state: State, { revision, level }: Configuration): Outcome | null {
-  if (state.record.groupState === null) return { kind: 'noMaster' };
-  if (revision !== revisionOf(state) + 1) return { kind: 'revisionConflict', revision: revisionOf(state) };
-  return impossibleLevel(state, level);
-}
-
-function revisionOf({ record }: State): number {
-  return record.groupState?.configuration?.revision ?? 0;
-}
-
 function outcomeOf(state: State, task: Task): Outcome {
-  if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.master, abortCause: task.abortCause };
+  if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.target, abortCause: task.abortCause };
   if (task.request === null) return { kind: 'otherChangeFinished' };
-  if (task.kind === 'amend' && 'restore' in task.proposed)
-    return { kind: 'restoreSet', restore: currentRestore(state) };
-  if (task.kind === 'amend' && 'checkpoint' in task.proposed) return { kind: 'checkpointSaved' };
-  if (task.kind === 'amend') return { kind: 'configured', revision: revisionOf(state) };
-  const { order: servers, voters } = membershipOf(state);
-  if (task.kind === 'members') return { kind: 'membersSet', servers, voters };
-  const { master, order } = state.record.groupState ?? { master: masterAfter(task), order: servers };
-  if (task.kind === 'update' && task.pause !== undefined) return { kind: 'pauseSet', pause: task.pause };
-  if (task.kind === 'update') return { kind: 'orderSet', order, master, isNew: true };
-  const former = task.kind === 'switchover' ? task.former : null;
-  const followers = order.filter((server) => server !== master && !healthOf(state, server).isDown);
-  return { kind: 'masterSwitched', master, former, followers };
+  const { order, voters } = membershipOf(state);
+  if (task.kind !== 'update') {
+    const followers = order.filter((server) => server !== task.target && !healthOf(state, server).isDown);
+    return { kind: 'masterSwitched', master: task.target, former: 'former' in task ? task.former : null, followers };
+  }
+  const { proposal, pause, master } = task.proposed;
+  if (proposal !== undefined) return { kind: 'stored', revision: proposal.revision };
+  if (pause !== undefined) return { kind: 'pauseSet', pause };
+  if (master !== undefined) return { kind: 'orderSet', order, master, isNew: true };
+  if ('restore' in task.proposed) return { kind: 'restoreSet', restore: currentRestore(state) };
+  return { kind: 'membersSet', servers: order, voters };
 }

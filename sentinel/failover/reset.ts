@@ -27,9 +27,8 @@ export interface ResetPlan {
   readonly kind: 'plan';
   readonly lost: readonly MonitorId[];
   readonly members: Membership;
-  readonly master: ServerId;
-  /** Whether `master` must be promoted: the current one is lost, or a change of the master was in progress. */
-  readonly isPromotion: boolean;
+  /** The server to promote, if the master is lost or was being changed; otherwise null. */
+  readonly successor: ServerId | null;
   /** How long the lost hosts must remain silent after the operator confirms. */
   readonly waitMs: number;
 }
@@ -56,12 +55,12 @@ export function planReset(state: State): ResetPlan | Outcome {
   const gone = hosts.flatMap(({ server }) => server ?? []);
   const alive = lost.find((voter) => isHeardByOthers(state, voter)) ?? gone.find((server) => isSeen(state, server));
   if (alive !== undefined) return { kind: 'hostAlive', member: alive };
-  const isPromotion = groupState.phase !== 'stable' || !members.order.includes(groupState.master);
-  const master = isPromotion ? bestForcible(state, members.order) : groupState.master;
-  if (master === null) return { kind: 'noServerLeft' };
+  const isPromotion = groupState.phase !== 'stable' || gone.some((server) => server === groupState.master);
+  const successor = isPromotion ? bestForcible(state, members.order) : null;
+  if (isPromotion && successor === null) return { kind: 'noServerLeft' };
   const leases = [record, ...beats].map(({ longestLeaseMs }) => longestLeaseMs);
   const waitMs = Math.max(config.downAfterMs, promiseMs(config), ...leases);
-  return whyUnusable(state, members) ?? { kind: 'plan', lost, members, master, isPromotion, waitMs };
+  return whyUnusable(state, members) ?? { kind: 'plan', lost, members, successor, waitMs };
 }
 
 /**
@@ -74,7 +73,7 @@ export function requestReset(state: State): Outcome | null {
   const earlier = state.reset;
   state.reset = null;
   if (plan.kind !== 'plan') return plan;
-  const { lost, waitMs, master, members } = plan;
+  const { lost, waitMs, successor, members } = plan;
   const isSame =
     earlier !== null && isSameElectorate(earlier.lost, lost) && isSilentSince(state, plan, earlier.sinceMs);
   const sinceMs = isSame && state.now - earlier.sinceMs < waitMs + FORGET_MS ? earlier.sinceMs : state.now;
@@ -85,10 +84,8 @@ export function requestReset(state: State): Outcome | null {
   // Concurrent resets must not write different group states with the same version.
   const index = currentVoters(state).indexOf(state.config.self) + 1;
   const epoch = ((Math.floor(highestKnown(state) / RESET_EPOCH_GAP) + 2) * RESET_EPOCH_GAP + index) as Epoch;
-  const role = plan.isPromotion
-    ? ({ phase: 'promoting', target: master, forced: master } as const)
-    : ({ phase: 'stable', target: null } as const);
-  impose(state, nextGroupState(state, epoch, { ...role, master, members, next: null }));
+  const role = successor && ({ phase: 'promoting', master: successor, target: successor, forced: successor } as const);
+  impose(state, nextGroupState(state, epoch, { ...role, ...members, next: null }));
   return null;
 }
 

@@ -1,34 +1,39 @@
 // The transition table of the leadership state machine. docs/internals/failover.md is generated from it.
 
-import { isCommitted, isLocalServer } from '../kernel/index.js';
+import { holdsLease } from '../lease/lease.js';
+import { isCommitted } from '../kernel/index.js';
 import { highestKnown } from '../consensus/epoch-check.js';
-import type {
-  Campaigning,
-  Cause,
-  Leadership,
-  LeadershipState,
-  Idle,
-  Leading,
-  Looking,
-  Underway,
+import {
+  isChangingMembers,
+  isExecuting,
+  type Campaigning,
+  type Cause,
+  type Leadership,
+  type LeadershipState,
+  type Idle,
+  type Leading,
+  type Looking,
+  type Underway,
+  type Task,
+  type Failover,
+  type Rollback,
+  type Switchover,
 } from '../state/leadership.js';
 import { requestVotes, campaign } from '../consensus/election.js';
 import {
   demote,
   rollBack,
   rollBackLate,
-  rollBackUnreleased,
   hold,
   onDemoted,
   onHeld,
   onRolledBack,
   onRollbackFailed,
 } from './switchover.js';
-import { membershipOf } from '../members/membership.js';
-import { begin, beginAmendment, beginRequested, onElected, taskFor } from './after-election.js';
+import { begin, beginAmendment, beginRequested, onElected, update } from './after-election.js';
 import { afterRecording, awaitActivation, finish, onPromoted, onPromotionFailed } from './promotion.js';
 import { onFenceUnconfirmed, onPoweredOff, onPowerFenceFailed } from './fence-proof.js';
-import { masterAfter, proceedPromoting } from './underway.js';
+import { proceedPromoting } from './underway.js';
 import { backOffAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotRemovable } from './data-quorum.js';
@@ -136,7 +141,7 @@ export const TRANSITIONS: readonly Transition[] = [
   }),
   row('confirming', 'fenced', ['promoting'], {
     why: 'the lost master’s local monitor has confirmed its fence',
-    act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
+    act: proceedPromoting,
   }),
   row('confirming', 'timeout', ['fencing', 'idle'], {
     why: 'no fence is confirmed, so the host is powered off; without a power fence, nobody is promoted',
@@ -209,8 +214,14 @@ export function fire(state: State, event: LeadershipEvent): Transition | null {
   return found;
 }
 
+/** The tasks that pass through a state, if not all do. */
+type TaskIn = Record<'confirming' | 'fencing', Failover> &
+  Record<'preparing' | 'holding' | 'synchronizing' | 'demoting', Switchover> & {
+    promoting: Failover | Switchover;
+    reverting: Rollback;
+  };
 type In<S extends LeadershipState> = S extends Underway['state']
-  ? Underway
+  ? Underway<S extends keyof TaskIn ? TaskIn[S] : Task>
   : Extract<Leadership, { readonly state: S }>;
 type On<K extends LeadershipEvent['kind']> = Extract<LeadershipEvent, { readonly kind: K }>;
 
@@ -249,21 +260,21 @@ function campaignForRequest(state: State, _leadership: Leadership, event: On<'re
 }
 
 /**
- * Some requests need a new election even under the current leader. A master on another host may still have a lease, and
- * only an election proves that it has expired. Also, a monitor that has promised a
- * later epoch rejects writes in this one. In the cluster, the election proves that a majority is there before a
- * proposal is written that a later leader would complete.
+ * Only a lease shows that a majority still follows this leader, and that no other monitor has one. Without it, the
+ * request takes an election, so that nothing is written which a later leader would have to complete.
  */
 function serveRequest(state: State, leadership: Leading, event: On<'requested'>): Leadership {
-  const isOver = state.isOdown || highestKnown(state) > leadership.epoch || state.config.isCluster === true;
-  if (isOver || replacesRemoteMaster(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
-  return beginRequested(state, leadership.epoch, event.id);
+  const isCurrent = holdsLease(state) && !state.isOdown && highestKnown(state) <= leadership.epoch;
+  return isCurrent ? beginRequested(state, leadership.epoch, event.id) : campaignForRequest(state, leadership, event);
 }
 
-function replacesRemoteMaster(state: State, id: string): boolean {
-  const change = state.requests.get(id)?.change;
-  const task = change === undefined ? null : taskFor(state, change, id);
-  return task?.kind === 'switchover' && !isLocalServer(state, task.former);
+/**
+ * Clients follow the virtual addresses, which are still on the old master's host. The promoted successor has accepted no
+ * writes: it stays fenced until the group state names it as master.
+ */
+function rollBackUnreleased(state: State, leadership: In<'promoting'>): Underway {
+  const abortCause = { kind: 'addressStays', reason: state.virtualAddress.problem } as const;
+  return isExecuting(leadership, 'switchover') ? rollBack(state, leadership, { abortCause }) : leadership;
 }
 
 function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
@@ -288,12 +299,9 @@ function writeAgain(state: State, leadership: Underway): Underway {
  */
 function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.groupState ?? { next: null };
-  if (leadership.task.kind !== 'members' || next === null) return abandonTask(state, leadership);
-  const isAgreed = isCommitted(state);
-  endRequests(state, (isAgreed ? whyNotRemovable(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
-  const { master } = leadership.task;
-  const task = { kind: 'members', master, next: membershipOf(state), request: null } as const;
-  return begin(state, leadership.epoch, { task, trail: leadership.trail });
+  if (!isChangingMembers(leadership) || next === null) return abandonTask(state, leadership);
+  endRequests(state, (isCommitted(state) ? whyNotRemovable(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
+  return begin(state, leadership, update({ proposed: { next: null } }));
 }
 
 function finishDeposed(state: State, leadership: Underway): Idle {

@@ -1,45 +1,39 @@
 // Steps shared by all of a leader's tasks: entering the next state and tracking the awaited action.
 
-import type { Task, Underway, Write } from '../state/leadership.js';
+import { backOffAfterFailure } from '../members/pace.js';
+import type { Outcome } from '../model/outcome.js';
+import { endRequests } from './request-replies.js';
+import type { Amendment } from '../model/group-state.js';
+import type { Underway, Failover, Idle, Switchover } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
 import type { Action, ServerAction } from '../model/action.js';
-import { startWrite } from '../consensus/group-state-write.js';
+import { startWrite, nextGroupState } from '../consensus/group-state-write.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import type { GroupState } from '../model/group-state.js';
 import { sourceFor } from '../detection/successor.js';
 import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 
-interface Change {
-  readonly task?: Task;
-  readonly write?: Write | null;
-}
-
 /** Enters the next state, and records the duration of the current one. */
-export function proceed(state: State, leadership: Underway, to: Underway['state'], change: Change = {}): Underway {
+export function proceed(state: State, leadership: Underway, to: Underway['state'], task = leadership.task): Underway {
   const left = { phase: leadership.state, durationMs: state.now - leadership.sinceMs };
-  return { ...leadership, write: null, ...change, state: to, sinceMs: state.now, trail: [...leadership.trail, left] };
+  return { ...leadership, write: null, task, state: to, sinceMs: state.now, trail: [...leadership.trail, left] };
 }
 
-/** Enters a state that waits until a majority has `groupState` on disk. */
-export function proceedWriting(
-  state: State,
-  leadership: Underway,
-  to: 'recording' | 'committing',
-  groupState: GroupState,
-): Underway {
-  return proceed(state, leadership, to, { write: startWrite(state, groupState) });
+/** Writes the result of the task, and waits until a majority has it on disk. */
+export function commit(state: State, leadership: Underway, change: Amendment): Underway {
+  const write = startWrite(state, nextGroupState(state, leadership.epoch, change));
+  return { ...proceed(state, leadership, 'committing'), write };
 }
 
-/** Promotes `server` and waits for confirmation. */
-export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
-  emitEvent(state, { kind: 'promotionStarted', server });
+/** Promotes the successor and waits for confirmation. */
+export function proceedPromoting(state: State, leadership: Underway<Failover | Switchover>): Underway {
   const { task } = leadership;
+  const server = task.target;
+  emitEvent(state, { kind: 'promotionStarted', server });
   const catchUp = task.kind === 'failover' && task.isForced !== true ? catchUpOf(state, server) : {};
   emitPromote(state, server, catchUp);
   emitEvent(state, { kind: 'promotionPending', server });
   const { source } = catchUp;
-  const isFetching = task.kind === 'failover' && source !== undefined;
-  return proceed(state, leadership, 'promoting', isFetching ? { task: { ...task, source } } : {});
+  return proceed(state, leadership, 'promoting', task.kind === 'failover' && source ? { ...task, source } : task);
 }
 
 type CatchUp = Pick<Extract<ServerAction, { kind: 'promote' }>, 'witnesses' | 'source'>;
@@ -58,18 +52,22 @@ export function emitPromote(state: State, server: ServerId, catchUp: CatchUp = {
 
 /** The action that the leader is waiting for. It ignores the results of all others. */
 export function awaitedAction({ leadership, record }: State): { action: Action; server: ServerId } | null {
-  if (!('task' in leadership)) return null;
+  if (!('task' in leadership) || leadership.task.kind === 'update') return null;
   const { state, task } = leadership;
-  if (state === 'fencing') return record.groupState && { action: 'powerOff', server: record.groupState.master };
-  if (state === 'reverting') return task.kind === 'rollback' ? { action: 'promote', server: task.master } : null;
-  if (task.kind === 'failover') return state === 'promoting' ? { action: 'promote', server: task.target } : null;
-  if (task.kind !== 'switchover') return null;
-  if (state === 'promoting') return { action: 'promote', server: task.target };
-  if (state === 'holding') return { action: 'hold', server: task.former };
-  return state === 'demoting' ? { action: 'follow', server: task.former } : null;
+  if (state === 'promoting' || state === 'reverting') return { action: 'promote', server: task.target };
+  const [action, server] = [ACTIONS_ON_MASTER[state], record.groupState?.master];
+  return action === undefined || server === undefined ? null : { action, server };
 }
 
-/** The server that is the master when the task is done. */
-export function masterAfter(task: Task): ServerId {
-  return task.kind === 'failover' || task.kind === 'switchover' ? task.target : task.master;
+const ACTIONS_ON_MASTER: Partial<Record<Underway['state'], Action>> = {
+  fencing: 'powerOff',
+  holding: 'hold',
+  demoting: 'follow',
+};
+
+/** Gives the task up. The plan stays in the group state, so the next leader tries again. */
+export function giveUp(state: State, outcome: Outcome): Idle {
+  endRequests(state, outcome);
+  backOffAfterFailure(state, state.periods.retryMs);
+  return { state: 'idle' };
 }

@@ -46,8 +46,8 @@ const ADJUST_MS = 1000;
 /**
  * A local monitor may replace its own master despite its promise, but must first fence it and release its addresses.
  */
-export function isFencedHere(state: State, master: ServerId): boolean {
-  return guardedServer(state) !== master || isOutOfServiceHere(state);
+export function isFencedHere(state: State): boolean {
+  return guardedServer(state) !== state.record.groupState?.master || isOutOfServiceHere(state);
 }
 
 /**

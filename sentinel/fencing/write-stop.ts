@@ -7,7 +7,7 @@ import { hasQuorum, isPresent, minReplicas } from '../members/members.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
 import { unfenceFailureOf } from '../detection/past-failures.js';
@@ -31,15 +31,15 @@ export type WriteStop =
 
 /** Null if the monitors know of nothing that blocks writes. */
 export function writeStop(state: State): WriteStop | null {
-  const { groupState } = state.record;
-  if (groupState === null || groupState.phase !== 'stable') return null;
-  const localMonitor = localMonitorOf(state, groupState.master);
-  const views = viewsOf(state, groupState.master);
+  const master = stableMaster(state);
+  if (master === null) return null;
+  const localMonitor = localMonitorOf(state, master);
+  const views = viewsOf(state, master);
   const view = (views.find(({ monitor }) => monitor === localMonitor) ?? views.find(hasSeen))?.view;
   if (view?.role !== 'master' || view.evidence === 'refused' || isLost(state, views)) return null;
-  if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, groupState.master) };
+  if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, master) };
   if (view.refusal !== null) return { cause: view.refusal };
-  const stop = closure(state, localMonitor);
+  const stop = closure(state, master, localMonitor);
   return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
 }
 
@@ -50,9 +50,7 @@ function hasSeen({ view }: { readonly view: View }): boolean {
 /**
  * Why the master is fenced, or null. Its local monitor is authoritative; without one, the master's own report is used.
  */
-function closure(state: State, localMonitor: MonitorId | null): WriteStop | null {
-  const master = state.record.groupState?.master;
-  if (master === undefined) return null;
+function closure(state: State, master: ServerId, localMonitor: MonitorId | null): WriteStop | null {
   if (localMonitor === null || !isPresent(state, localMonitor)) {
     return healthOf(state, master).report?.isFenced === true ? { cause: 'no-lease' } : null;
   }

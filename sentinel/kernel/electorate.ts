@@ -46,8 +46,12 @@ export function electorates(kernel: KernelView): readonly (readonly MonitorId[])
 }
 
 /** Whether the voters for which `holds` is true are enough to decide. */
-export function isEnough(kernel: KernelView, holds: (voter: MonitorId) => boolean): boolean {
-  return electorates(kernel).every((voters) => voters.filter(holds).length >= neededOf(kernel, voters));
+export function isEnough(
+  kernel: KernelView,
+  holds: (voter: MonitorId) => boolean,
+  quorum = configuredQuorum(kernel),
+): boolean {
+  return electorates(kernel).every((voters) => voters.filter(holds).length >= votesNeeded(voters.length, quorum ?? 0));
 }
 
 /** How many of these voters are needed for a decision. The setting can only raise that above a majority. */
@@ -106,7 +110,7 @@ export function guardedServer(kernel: KernelView): ServerId | null {
  */
 export function localMaster(kernel: KernelView): ServerId | null {
   const { groupState } = kernel.record;
-  if (groupState === null || groupState.phase === 'promoting') return null;
+  if (groupState?.master === undefined || groupState.phase === 'promoting') return null;
   if (groupState.phase === 'switchover' && kernel.written?.groupState !== groupState) return null;
   return isLocalServer(kernel, groupState.master) ? groupState.master : null;
 }

@@ -12,6 +12,6 @@ export { createLink, createLinks } from './links.js';
 export { endWrite, isPromise, newPipeline, pushEffects } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';
 export { abstainsUntilMs, canPromise, freeAtMs, isBoundByFormerVoters, leaseForbids, mayGrant } from './promises.js';
-export { isCommitted, masterFence } from './register.js';
+export { isCommitted, isCommittedInTerm, masterFence } from './register.js';
 export { createKernel, send, type KernelView, type LinksView, type LinkView, type StandingView } from './state.js';
 export { hasWon, haveVotersChanged, voteOf, whyNoVote } from './votes.js';

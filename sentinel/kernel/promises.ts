@@ -44,7 +44,7 @@ export function grantLease(kernel: Kernel, from: MonitorId, beat: LeaseBeat, off
 /** Both monitors must have the same group state, and this voter must have promised no higher epoch. */
 export function mayGrant(kernel: KernelView, from: MonitorId, { version }: LeaseBeat): boolean {
   const { groupState, promised } = kernel.record;
-  if (groupState === null || groupState.phase === 'promoting' || !canPromise(kernel, from)) return false;
+  if (groupState?.master === undefined || groupState.phase === 'promoting' || !canPromise(kernel, from)) return false;
   if (localMonitorOf(kernel, groupState.master) !== from) return false;
   // After a crash this monitor could still roll the change of master back alone, and with it the successor's writes.
   if (kernel.durable.groupState?.soleVoter === kernel.config.self) return false;

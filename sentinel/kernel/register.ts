@@ -6,7 +6,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Heartbeat, Written } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { save, whyMuted, type Annotations } from './disk.js';
-import { guardedServer, isEnough, isSameElectorate, localMaster } from './electorate.js';
+import { configuredQuorum, guardedServer, isEnough, isSameElectorate, localMaster } from './electorate.js';
 import { dropLease } from './lease.js';
 import { endRenewal, extendPromise, isBoundByFormerVoters, onSameGroupState } from './promises.js';
 import { send, type Kernel, type KernelView } from './state.js';
@@ -30,6 +30,11 @@ function whyNoWrite(kernel: KernelView, next: GroupState): string | null {
   if (!isWellFormed(next)) return 'a group state is well-formed';
   if (before === null)
     return isSameElectorate(next.voters, kernel.config.voters) ? null : 'the founders are the voters';
+  if (next.value !== before.value && !(next.value === before.proposal && isCommittedInTerm(kernel)))
+    return 'the value changes only to a proposal that a majority has stored';
+  const isNext = before.proposal === undefined && next.proposal?.revision === (before.value?.revision ?? 0) + 1;
+  if (next.proposal !== (next.value === before.value ? before.proposal : undefined) && !isNext)
+    return 'a proposal follows the value in force, and is never withdrawn';
   return whyNotTheseVoters(kernel, before, next) ?? whyNotThisMaster(kernel, before, next);
 }
 
@@ -75,19 +80,18 @@ function hasStopped(kernel: KernelView, plan: GroupState): boolean {
 }
 
 /** Whether the group state is this run's own write, and so many voters have stored it that every later leader finds it. */
-export function isCommitted(kernel: KernelView): boolean {
+export function isCommitted(kernel: KernelView, quorum = configuredQuorum(kernel)): boolean {
   const { written, record, durable, config } = kernel;
   if (written === null || written.groupState !== record.groupState) return false;
   const { groupState, stored } = written;
   const isHere = compareGroupStates(durable.groupState, groupState) >= 0 && !isBoundByFormerVoters(kernel, groupState);
   const isStored = (voter: MonitorId): boolean => (voter === config.self ? isHere : stored.has(voter));
-  return isEnough(kernel, isStored) || !isRuleOn(config, 'group-state-on-majority');
+  return isEnough(kernel, isStored, quorum) || !isRuleOn(config, 'group-state-on-majority');
 }
 
 /** A majority suffices, because the quorum may have been raised since the policy took the next step. */
-function isCommittedInTerm(kernel: KernelView): boolean {
-  const config = { ...kernel.config, quorum: null };
-  return kernel.record.groupState?.epoch === kernel.term?.epoch && isCommitted({ ...kernel, config });
+export function isCommittedInTerm(kernel: KernelView): boolean {
+  return kernel.record.groupState?.epoch === kernel.term?.epoch && isCommitted(kernel, null);
 }
 
 export function onWritten({ written }: Kernel, from: MonitorId, answer: Written): void {

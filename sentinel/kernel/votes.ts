@@ -39,7 +39,7 @@ export function whyNoVote(kernel: KernelView, candidate: MonitorId, epoch: Epoch
   const isTaken = epoch < promised || (epoch === promised && votedFor !== candidate);
   if (isTaken && isRuleOn(kernel.config, 'one-vote-an-epoch'))
     return { kind: 'epochPromised', epoch: promised, to: votedFor };
-  if (groupState !== null && guardedServer(kernel) === groupState.master && kernel.fence.state !== 'fenced')
+  if (groupState?.master === guardedServer(kernel) && kernel.fence.state !== 'fenced')
     return { kind: 'masterUnfenced', master: groupState.master };
   return leaseForbids(kernel, candidate);
 }

@@ -2,9 +2,9 @@
 // purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
 // replaces the master unless it is known to have stopped (failover/fence-proof.ts).
 
-import { localMaster, localMonitorOf, mayDisarm } from '../kernel/index.js';
+import { isHeard, masterMonitor } from '../members/members.js';
+import { localMaster, mayDisarm } from '../kernel/index.js';
 import { holdsLease } from './lease.js';
-import { isHeardByOthers, isPresent } from '../members/members.js';
 import { isAtRest, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -20,16 +20,12 @@ export function isDisarmed({ record, config }: State): boolean {
 
 /** Whether nothing could show that the master has stopped: no watchdog, no power fence, and no word from its monitor. */
 export function isUnstoppable(state: State): boolean {
-  const master = state.record.groupState?.master;
-  if (master === undefined || !isDisarmed(state) || state.config.hasPowerFence === true) return false;
-  const localMonitor = localMonitorOf(state, master);
-  return localMonitor === null || !(isPresent(state, localMonitor) || isHeardByOthers(state, localMonitor));
+  return isDisarmed(state) && state.config.hasPowerFence !== true && !isHeard(state, masterMonitor(state));
 }
 
 /** For the first group state. A fenced master accepts writes only after its local monitor has armed the watchdog. */
 export function firstDisarm(state: State, master: ServerId): Amendment {
-  const isClosed = healthOf(state, master).report?.isFenced === true || state.config.isCluster === true;
-  return isClosed ? {} : { isDisarmed: true };
+  return healthOf(state, master).report?.isFenced === true ? {} : { isDisarmed: true };
 }
 
 /** Whether the local master cannot be unfenced until a majority has stored that it has no watchdog. */
@@ -41,9 +37,9 @@ export function awaitsDisarm(state: State): boolean {
 export function disarmStep(state: State): Amendments | null {
   const { groupState } = state.record;
   if (groupState === null || !isAtRest(groupState) || localMaster(state) === null) return null;
-  if (wantsDisarm(state)) return mayDisarm(state) ? null : { proposed: { isDisarmed: true }, decided: null };
+  if (wantsDisarm(state)) return mayDisarm(state) ? null : { proposed: { isDisarmed: true } };
   const isArmed = state.fence.watchdog === 'armed' && state.fence.state === 'unfenced' && holdsLease(state);
-  return isArmed && groupState.isDisarmed === true ? { proposed: { isDisarmed: undefined }, decided: null } : null;
+  return isArmed && groupState.isDisarmed === true ? { proposed: { isDisarmed: undefined } } : null;
 }
 
 /**

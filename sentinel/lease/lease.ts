@@ -1,10 +1,10 @@
 // When to ask for a lease and when to grant one. The protocol itself is in kernel/lease.ts and kernel/promises.ts.
 
-import { isEnough, localMaster, canPromise, abstainsUntilMs, mayGrant, kernel } from '../kernel/index.js';
+import { isEnough, localMaster, canPromise, abstainsUntilMs, kernel } from '../kernel/index.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
-import { requestedLengthMs, maxLengthMs } from './lease-length.js';
+import { requestedLengthMs } from './lease-length.js';
 import { isPresent } from '../members/members.js';
 import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import { maxLateMs } from '../members/pace.js';
@@ -81,18 +81,6 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
 /** Whether the server is down for a reason other than a fence. A fenced master is healthy: it only needs a lease. */
 export function isUnusable({ isDown, evidence }: ServerHealth): boolean {
   return isDown && evidence !== 'fenced';
-}
-
-export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
-  if (!wantsToGrant(state, from, beat)) return;
-  const isRenewed = state.peers.get(from)?.standing?.end === null;
-  const recordedMs = Math.min(maxLengthMs(state.config), beat.longestLeaseMs);
-  kernel.grantLease(state, from, beat, { isRenewed, recordedMs });
-}
-
-/** Whether the heartbeat asks for a lease that this voter may grant, and that is not too long. */
-export function wantsToGrant(state: State, from: MonitorId, beat: Heartbeat): boolean {
-  return beat.lease !== null && beat.lease.lengthMs <= maxLengthMs(state.config) && mayGrant(state, from, beat);
 }
 
 export function onLeased(state: State, from: MonitorId, reply: Extract<Message, { kind: 'leased' }>): void {

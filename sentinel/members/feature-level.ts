@@ -18,7 +18,7 @@ export function isUnsupported({ config }: State, message: Message): boolean {
 
 /** Why the next revision cannot have this level, or null. */
 export function impossibleLevel(state: State, level: number): Outcome | null {
-  const current = state.record.groupState?.configuration?.level ?? lowestLevel(state);
+  const current = state.record.groupState?.value?.level ?? lowestLevel(state);
   if (level < current && isRuleOn(state.config, 'level-never-falls')) return { kind: 'levelTooLow', level: current };
   if (level <= current || !isRuleOn(state.config, 'level-for-all')) return null;
   const known = knownLevels(state);

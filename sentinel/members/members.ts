@@ -1,5 +1,6 @@
 // Queries about a group's members: who is present, and who is able to vote or to act on a server.
 
+import type { Heartbeat } from '../model/message.js';
 import {
   soleVoterOf,
   configuredQuorum,
@@ -38,6 +39,12 @@ export function minReplicas(state: State): number {
   return state.config.minHealthyReplicas ?? (servers > 2 ? Math.floor(servers / 2) : 0);
 }
 
+/** The local monitor of the recorded master; null if there is none. */
+export function masterMonitor(state: State): MonitorId | null {
+  const master = state.record.groupState?.master;
+  return master === undefined ? null : localMonitorOf(state, master);
+}
+
 /** Whether a monitor can hold the writes of the server now, or make it follow another. */
 export function canActOn(state: State, server: ServerId): boolean {
   return state.config.actsFrom !== 'own-host' || isAttended(state, server);
@@ -58,6 +65,12 @@ export function canPromote(state: State, server: ServerId): boolean {
 /** Whether the peer is linked and was heard recently. */
 export function isLive(state: State, peer: Peer): boolean {
   return peer.isLinked && peer.heardAtMs !== null && state.now - peer.heardAtMs < livenessMs(state, peer);
+}
+
+/** The latest heartbeat of another monitor, if that is present. */
+export function heartbeatOf(state: State, monitor: MonitorId | null): Heartbeat | null {
+  const peer = monitor === null ? undefined : state.peers.get(monitor);
+  return peer !== undefined && isLive(state, peer) ? peer.heartbeat : null;
 }
 
 /** Whether the peer has just reconnected. It may still be waiting for an earlier probe, so its views may be stale. */
@@ -89,6 +102,11 @@ export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
     const echo = peer?.heartbeat?.echoes.find((each) => each.monitor === monitor);
     return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
   });
+}
+
+/** Whether this monitor, or one that it hears, hears the monitor. */
+export function isHeard(state: State, monitor: MonitorId | null): boolean {
+  return monitor !== null && (isPresent(state, monitor) || isHeardByOthers(state, monitor));
 }
 
 /** When the monitor's next heartbeat is or was due, or when its process exited. */

@@ -1,14 +1,9 @@
-// The settings of the core instance that stores the cluster configuration. It elects leaders, replicates its group
-// state and changes its voters like any group, but supervises no servers (ADR 0079).
+// The settings of the group whose value is the cluster configuration. It has all hosts as voters, and no servers (ADR 0079).
 
 import type { CoreConfig } from './config.js';
-import { serverId } from './ids.js';
 
 /** Not a valid group name, so it cannot collide with one. */
 export const CLUSTER = '@cluster';
-
-/** A group state needs a master. The core answers the probes of this one itself, so it never fails. */
-const PLACEHOLDER = serverId('0.0.0.0:1');
 
 export function clusterConfig(
   given: Required<Pick<CoreConfig, 'self' | 'voters' | 'levels'>>,
@@ -16,8 +11,7 @@ export function clusterConfig(
   return {
     ...given,
     group: CLUSTER,
-    isCluster: true,
-    servers: [PLACEHOLDER],
+    servers: [],
     quorum: null,
     // Yields one heartbeat a second.
     downAfterMs: 4000,
@@ -25,10 +19,10 @@ export function clusterConfig(
     maxLagBytes: 0,
     switchoverTimeoutMs: 0,
     actionTimeoutMs: 0,
-    // No monitor is local to the placeholder, so no voter ever promises anything.
+    // Without a master, no voter ever promises anything.
     lease: { lengthMs: 0, marginMs: 0 },
     hasVirtualAddress: false,
-    minHealthyReplicas: 0,
+    minHealthyReplicas: null,
     parallelSyncs: 1,
   };
 }

@@ -7,9 +7,7 @@ import type { Rule } from './switchable-rules.js';
 export interface CoreConfig {
   readonly group: string;
   readonly self: MonitorId;
-  /** This instance stores the cluster configuration, and has no real server (`cluster.ts`). */
-  readonly isCluster?: true;
-  /** For that instance: the feature levels that this build supports. */
+  /** For the group that stores the cluster configuration: the feature levels that this build supports. */
   readonly levels?: Levels;
   /** The initial order. Once there is a group state, its order applies instead. */
   readonly servers: readonly ServerId[];
@@ -143,7 +141,7 @@ export interface Periods {
 
 export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
-  const lengthMs = config.isCluster === true ? config.downAfterMs : config.lease.lengthMs;
+  const lengthMs = config.lease.lengthMs || config.downAfterMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
   const localProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);

@@ -10,22 +10,16 @@ import type { Position } from './report.js';
  * - `promoting`: `master` is lost and `target` is being promoted in its place.
  * - `switchover`: `master` is healthy and gives its role to `target` without losing a write.
  */
-export interface GroupState extends Amendment {
+export interface GroupState extends Membership {
   /** Epoch of the leader that wrote this version. */
   readonly epoch: Epoch;
   /** Incremented by every write. Group states are ordered by (epoch, version). */
   readonly version: number;
   readonly phase: Phase;
-  /** The server that holds the role. In `promoting` the lost one, until the promotion is confirmed. */
-  readonly master: ServerId;
+  /** The server that holds the role. In `promoting` the lost one. Absent if the group has no servers. */
+  readonly master?: ServerId | undefined;
   /** The server that is to become master; null exactly when the phase is `stable`. */
   readonly target: ServerId | null;
-  /** The operator's list: every server of the group, first the preferred master. */
-  readonly order: readonly ServerId[];
-  /** The monitors whose majority decides. */
-  readonly voters: readonly MonitorId[];
-  /** Removed hosts, oldest first; at most `MAX_FORMER`. Each is informed when it returns. */
-  readonly former: readonly Former[];
   /**
    * The pending membership, or null. Its voters differ from `voters` by at most one. Until the change completes, every
    * decision needs a majority of both.
@@ -52,19 +46,13 @@ export interface GroupState extends Amendment {
   readonly failed?: Failure | undefined;
   /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
   readonly sinceUnixMs: number;
-}
-
-/** The settings that monitors must agree on. A leader changes them without touching the servers. */
-export interface Amendment {
   /** Absent if the engine has no synchronous replication. */
   readonly acknowledgements?: Acknowledgements | undefined;
-  /** The cluster configuration in force. A majority had stored it as the proposal before any monitor saw it here. */
-  readonly configuration?: Configuration | undefined;
+  /** The value in force. A majority had stored it as the proposal before any monitor saw it here, so it is final. */
+  readonly value?: Value | undefined;
   /** Its next revision. A leader that finds one completes it. */
-  readonly proposal?: Configuration | undefined;
+  readonly proposal?: Value | undefined;
   readonly restore?: Restore | undefined;
-  /** What the master's program leaves for its successors. Opaque to the core. */
-  readonly checkpoint?: string | undefined;
   /** The local monitor of a fixed master. Of the two `voters`, only its votes and promises count. */
   readonly soleVoter?: MonitorId | undefined;
   /**
@@ -73,6 +61,9 @@ export interface Amendment {
    */
   readonly isDisarmed?: true | undefined;
 }
+
+/** The fields that a leader changes in one version. The phase is `stable` unless it is given. */
+export type Amendment = Partial<Omit<GroupState, keyof Version | 'sinceUnixMs' | 'value' | 'shortLived' | 'failed'>>;
 
 /** A replacement of the group's data that an operator has begun. No server is promoted or repointed automatically. */
 export interface Restore {
@@ -94,18 +85,21 @@ export interface Acknowledgements {
   readonly guaranteed: number;
 }
 
-/** One revision of the cluster configuration. */
-export interface Configuration {
+/**
+ * What a group stores for its user, who replaces it by compare-and-set on the revision: the cluster configuration, or
+ * the checkpoint of a master's program.
+ */
+export interface Value {
   /** Counts from 1. */
   readonly revision: number;
-  /** The feature level. It never falls, and rises only if every voter supports the new one. */
+  /** The feature level of the cluster; 0 in a group. It never falls, and rises only if every voter supports the new one. */
   readonly level: number;
-  /** Opaque to the core; at most `MAX_CONFIGURATION_LENGTH` characters. */
+  /** Opaque to the core; at most `MAX_VALUE_LENGTH` characters. */
   readonly text: string;
 }
 
 /** Two revisions must fit into one message between monitors. */
-export const MAX_CONFIGURATION_LENGTH = 300_000;
+export const MAX_VALUE_LENGTH = 300_000;
 
 /** A suspension of automatic failover. */
 export interface Pause {
@@ -132,8 +126,11 @@ export interface Failure {
 }
 
 export interface Membership {
+  /** The operator's list: every server of the group, first the preferred master. */
   readonly order: readonly ServerId[];
+  /** The monitors whose majority decides. */
   readonly voters: readonly MonitorId[];
+  /** Removed hosts, oldest first; at most `MAX_FORMER`. Each is informed when it returns. */
   readonly former: readonly Former[];
 }
 
@@ -166,7 +163,7 @@ export interface Version {
   readonly version: number;
 }
 
-/** Whether no change of the master, the members or the cluster configuration is in progress. */
+/** Whether no change of the master, the members or the value is in progress. */
 export function isAtRest({ phase, next, proposal }: GroupState): boolean {
   return phase === 'stable' && next === null && proposal === undefined;
 }
@@ -179,7 +176,8 @@ export function forcedTarget(groupState: GroupState | null): ServerId | null {
 /** Validates a group state from outside: whether a leader could have written it. */
 export function isWellFormed({ phase, master, target, order, voters, next, soleVoter }: GroupState): boolean {
   if (soleVoter !== undefined && (voters.length !== 2 || !voters.includes(soleVoter))) return false;
-  const named = target === null ? [master] : [master, target];
+  if ((master === undefined) !== (order.length === 0)) return false;
+  const named = [master ?? [], target ?? []].flat();
   const isWhole = coversServers(named, { order, voters }) && (next === null || coversServers(named, next));
   return isWhole && (target === null) === (phase === 'stable') && (next === null || isOneStep(voters, next.voters));
 }

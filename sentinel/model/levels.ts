@@ -12,7 +12,7 @@ export function supportsLevel({ oldest, newest }: Levels, level: number): boolea
   return oldest <= level && level <= newest;
 }
 
-/** The level in force, and that of a proposal, which any later leader must complete. Empty for a group. */
+/** The level in force, and that of a proposal, which any later leader must complete. */
 export function levelsIn(groupState: GroupState | null): readonly number[] {
-  return [groupState?.configuration?.level, groupState?.proposal?.level].filter((level) => level !== undefined);
+  return [groupState?.value?.level, groupState?.proposal?.level].filter((level) => level !== undefined);
 }

@@ -40,11 +40,9 @@ export type Done =
   | { readonly kind: 'restoreSet'; readonly restore: Restore | null }
   /** The request does not fit the restore in progress. Null: it continues one that has ended. */
   | { readonly kind: 'restoreConflict'; readonly restore: Restore | null }
-  | { readonly kind: 'checkpointSaved' }
-  | { readonly kind: 'checkpointConflict' }
   | { readonly kind: 'membersSet'; readonly servers: readonly ServerId[]; readonly voters: readonly MonitorId[] }
-  /** This revision of the cluster configuration is in force. */
-  | { readonly kind: 'configured'; readonly revision: number }
+  /** This revision of the value is in force. */
+  | { readonly kind: 'stored'; readonly revision: number }
   /** The host was added, or removed, earlier. */
   | { readonly kind: 'memberSettled'; readonly change: 'add' | 'remove'; readonly member: Member };
 
@@ -78,7 +76,7 @@ export type Busy =
   /** A change that was found unfinished was executed in place of the request. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
-  /** The request is not based on the cluster configuration in force, which has this revision. */
+  /** The request is not based on the value in force, which has this revision. */
   | { readonly kind: 'revisionConflict'; readonly revision: number }
   /** The revision would lower the feature level, which is `level`. */
   | { readonly kind: 'levelTooLow'; readonly level: number }

@@ -1,7 +1,7 @@
 // The changes that an operator can request.
 
 import type { MonitorId, ServerId } from './ids.js';
-import type { Configuration, Pause, Restore } from './group-state.js';
+import type { Pause, Restore, Value } from './group-state.js';
 
 export type Change =
   /** Make this the order; its first server becomes master by a switchover. */
@@ -17,10 +17,8 @@ export type Change =
   | { readonly kind: 'restore'; readonly restore: Restore | null }
   /** Continue without an absent majority, which the operator declares permanently lost. */
   | { readonly kind: 'reset' }
-  /** Replace the checkpoint, if it is the expected one. Requested by the master's program. */
-  | { readonly kind: 'checkpoint'; readonly expected: string | null; readonly checkpoint: string }
-  /** Store the cluster configuration, if it is the successor of the revision in force. */
-  | { readonly kind: 'configure'; readonly configuration: Configuration }
+  /** Replace the group's value, if this is the next revision. In a group with a master, only its local monitor may. */
+  | { readonly kind: 'store'; readonly value: Value }
   /** Pause automatic failover, or resume it (null). With `revision`, resume only after the removal that it names. */
   | { readonly kind: 'pause'; readonly pause: Pause | null; readonly revision?: number | undefined }
   /**

@@ -2,7 +2,7 @@
 
 import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
 import { isRestoredByHand } from '../detection/restored.js';
-import type { LeadershipState } from '../state/leadership.js';
+import { isChangingMembers, type LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { canActOn, isAwaitingVoters, isPresent, liveVoters, mutedReason, usableVoters } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
@@ -11,25 +11,25 @@ import { currentRestore } from '../state/restore.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
 import { awaitsSave, withholdsFullSyncs } from '../detection/full-sync.js';
 import { emit, emitEvent, type Correction, type State } from '../state/state.js';
-import { compareGroupStates, type GroupState } from '../model/group-state.js';
+import { compareGroupStates } from '../model/group-state.js';
 import { hasLostData } from '../detection/lost-data.js';
 import { isReachable } from '../detection/successor.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
 
 /** Retry interval for a `follow` command. Until then it counts as a sync in progress. */
 const FOLLOW_RETRY_MS = 5000;
 
 export function correctServers(state: State): void {
-  const { groupState } = state.record;
-  if (groupState?.phase !== 'stable' || !isAtRest(state) || !hasDrift(state, groupState)) return;
+  const master = stableMaster(state);
+  if (master === null || !keepsMaster(state) || !hasDrift(state, master)) return;
   if (isAwaitingVoters(state) || currentRestore(state) !== null) return;
   // A server that follows a master without the data would delete its own.
-  if (hasLostData(state, healthOf(state, groupState.master)) || !isConfirmed(state, groupState)) return;
+  if (hasLostData(state, healthOf(state, master)) || !isConfirmed(state)) return;
   for (const server of serversOf(state)) {
-    if (server === groupState.master) forgetDivergence(state, server);
-    else if (isAsInGroupState(state, server, groupState)) noteAgreement(state, server);
-    else if (isReachable(state, server) && canActOn(state, server)) correct(state, server, groupState);
+    if (server === master) forgetDivergence(state, server);
+    else if (isAsInGroupState(state, server, master)) noteAgreement(state, server);
+    else if (isReachable(state, server) && canActOn(state, server)) correct(state, server, master);
     else if (healthOf(state, server).isDown) forgetUnsentCorrection(state, server);
   }
 }
@@ -43,17 +43,16 @@ function forgetUnsentCorrection({ corrections }: State, server: ServerId): void 
 const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'committing', 'activating']);
 
 /** A membership change leaves the master as it is, and may take long. */
-function isAtRest({ leadership }: State): boolean {
-  return AT_REST.has(leadership.state) || ('task' in leadership && leadership.task.kind === 'members');
+function keepsMaster({ leadership }: State): boolean {
+  return AT_REST.has(leadership.state) || isChangingMembers(leadership);
 }
 
 /**
  * Whether any server differs from the group state. Nearly always none does, and then the voters need not be counted.
  */
-function hasDrift(state: State, groupState: GroupState): boolean {
+function hasDrift(state: State, master: ServerId): boolean {
   if (state.corrections.size > 0 || state.divergences.size > 0) return true;
-  for (const server of serversOf(state))
-    if (server !== groupState.master && !isAsInGroupState(state, server, groupState)) return true;
+  for (const server of serversOf(state)) if (server !== master && !isAsInGroupState(state, server, master)) return true;
   return false;
 }
 
@@ -64,7 +63,8 @@ function hasDrift(state: State, groupState: GroupState): boolean {
  * @param afterSeq counts only peers that have received a later heartbeat of this monitor. The time of arrival proves
  * nothing: when a partition heals, the heartbeats that were queued in it arrive first.
  */
-function isConfirmed(state: State, groupState: GroupState, afterSeq = -1): boolean {
+function isConfirmed(state: State, afterSeq = -1): boolean {
+  const { groupState } = state.record;
   const knowing = liveVoters(state).filter((voter) => knowsItsGroupState(state, voter));
   const orderOf = (voter: MonitorId): number =>
     voter === state.config.self
@@ -89,10 +89,10 @@ function knowsItsGroupState(state: State, voter: MonitorId): boolean {
   return cause !== 'noState' && cause !== 'notMember' && (voter !== state.config.self || !state.isRecovering);
 }
 
-function isAsInGroupState(state: State, server: ServerId, groupState: GroupState): boolean {
+function isAsInGroupState(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
-  if (report?.upstream?.master !== groupState.master || report.upstream.isDetached === true) return false;
-  return !awaitsSave(state, server, groupState.master);
+  if (report?.upstream?.master !== master || report.upstream.isDetached === true) return false;
+  return !awaitsSave(state, server, master);
 }
 
 function noteAgreement(state: State, server: ServerId): void {
@@ -105,19 +105,19 @@ function noteAgreement(state: State, server: ServerId): void {
   state.corrections.delete(server);
 }
 
-function correct(state: State, server: ServerId, groupState: GroupState): void {
-  if (enforcerOf(state, server, groupState) !== state.config.self || server === failedServer(state)) return;
+function correct(state: State, server: ServerId, master: ServerId): void {
+  if (enforcerOf(state, server, master) !== state.config.self || server === failedServer(state)) return;
   if (isRestoredByHand(state, server)) return;
   const correction = state.corrections.get(server) ?? beginCorrection(state, server);
   if (state.now - correction.sinceMs < graceMs(state)) return;
   // The others may have promoted this server, or the one that it follows.
-  if (mayBeOutdated(state) && !isConfirmed(state, groupState, correction.afterSeq)) return;
+  if (mayBeOutdated(state) && !isConfirmed(state, correction.afterSeq)) return;
   if (correction.followSentAtMs !== null && state.now - correction.followSentAtMs < FOLLOW_RETRY_MS) return;
   if (countUnderway(state) >= state.config.parallelSyncs) return;
-  if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, groupState.master)) return;
+  if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, master)) return;
   correction.followSentAtMs = state.now;
   reportCorrection(state, server);
-  const follow = { kind: 'follow', server, master: groupState.master, keepsClients: false } as const;
+  const follow = { kind: 'follow', server, master, keepsClients: false } as const;
   emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
 }
 
@@ -133,20 +133,20 @@ function beginCorrection(state: State, server: ServerId): Correction {
  * local monitor corrects its own, and the master's local monitor the rest. A server that may have diverged writes is
  * left to its local monitor, if present, which fences it and saves them on its host.
  */
-function enforcerOf(state: State, server: ServerId, groupState: GroupState): MonitorId | null {
+function enforcerOf(state: State, server: ServerId, master: ServerId): MonitorId | null {
   const own = localMonitorOf(state, server);
-  const isOwnLineage = mayHoldMore(state, server, groupState.master);
+  const isOwnLineage = mayHoldMore(state, server, master);
   const isOnlyThere = state.config.actsFrom === 'own-host';
   if (own !== null && isOwnLineage && (isOnlyThere || usableVoters(state).includes(own))) return own;
   if (isLeader(state)) return state.config.self;
-  const localMonitors = [own, localMonitorOf(state, groupState.master)];
+  const localMonitors = [own, localMonitorOf(state, master)];
   const present = localMonitors.find((localMonitor) => localMonitor !== null && isPresent(state, localMonitor));
   return present ?? usableVoters(state).toSorted()[0] ?? null;
 }
 
 function isLeader(state: State): boolean {
   const { leadership } = state;
-  return isAtRest(state) && 'epoch' in leadership && leadership.epoch === state.record.groupState?.epoch;
+  return keepsMaster(state) && 'epoch' in leadership && leadership.epoch === state.record.groupState?.epoch;
 }
 
 /** Whether the others may have elected a leader unnoticed. Nobody is elected while this monitor holds the lease. */

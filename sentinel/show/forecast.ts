@@ -17,7 +17,7 @@ import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/group-state.js';
 import { pauseNotice, isDrained } from '../state/pause.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
 import { viewsOf } from '../detection/verdict.js';
 
 /** Computed from this monitor's view by the same functions that make the real decisions. */
@@ -42,7 +42,8 @@ export type ServerOutlook = { readonly server: ServerId } & (
 export function forecast(observed: State): Forecast {
   const state = withAlignedPositions(observed);
   const { groupState } = state.record;
-  if (groupState === null || !isMember(state, state.config.self)) return { servers: [], hosts: [], budget: null };
+  if (groupState?.master === undefined || !isMember(state, state.config.self))
+    return { servers: [], hosts: [], budget: null };
   const { master } = groupState;
   const ranked = successors(state);
   const servers = serversOf(state).map((server) => outlookOf(state, server, ranked));
@@ -58,8 +59,7 @@ export function forecast(observed: State): Forecast {
  * position, as if all servers were probed simultaneously.
  */
 function withAlignedPositions(state: State): State {
-  const { groupState } = state.record;
-  const master = groupState?.phase === 'stable' ? state.serverHealth.get(groupState.master) : undefined;
+  const master = stableMaster(state) && masterHealth(state);
   const position = master?.evidence === null ? (master.report?.position ?? null) : null;
   if (position === null) return state;
   const levelled = (health: ServerHealth): ServerHealth =>

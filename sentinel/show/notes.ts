@@ -40,7 +40,7 @@ import {
   successors,
   whyUnfit,
 } from '../detection/successor.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, stableMaster } from '../state/server-health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
@@ -332,7 +332,7 @@ function startNotes(state: State): readonly Note[] {
 /** Null unless a failover would have to be forced. */
 function unstoppableNotes(state: State): readonly Note[] | null {
   const { groupState } = state.record;
-  if (groupState === null || forcedTarget(groupState) !== null || !isUnstoppable(state)) return null;
+  if (groupState?.master === undefined || forcedTarget(groupState) !== null || !isUnstoppable(state)) return null;
   const { master, phase, order } = groupState;
   if (order.length === 1 || !hasQuorum(state)) return null;
   if (state.isOdown || phase === 'promoting') return [masterNotStopped(state, master)];
@@ -341,9 +341,8 @@ function unstoppableNotes(state: State): readonly Note[] | null {
 
 /** Null unless the master is waited for. The advice for a dead master, to restart it, would then destroy data. */
 function busyNotes(state: State): readonly Note[] | null {
-  const { groupState } = state.record;
-  if (groupState?.phase !== 'stable' || !state.isOdown) return null;
-  const { master } = groupState;
+  const master = stableMaster(state);
+  if (master === null || !state.isOdown) return null;
   const activity = activityOf(state, master);
   if (activity === null || activity === 'suspended' || activity === 'killed') return null;
   const note = { kind: 'masterBusy', master, activity } as const;
@@ -362,16 +361,16 @@ function suspensionNotes(state: State): readonly Note[] {
 
 function failoverNotes(state: State): readonly Note[] {
   const { groupState } = state.record;
-  if (groupState?.phase === 'promoting') {
-    const { target, master } = groupState;
+  if (groupState?.master === undefined) return [];
+  const { target, master, order } = groupState;
+  if (groupState.phase === 'promoting') {
     const isUnfenced =
       state.config.hasPowerFence === true && forcedTarget(groupState) === null && masterFence(state) === null;
     if (isUnfenced && target !== null) return [{ kind: 'powerFenceAwaited', target, master }];
     const isEmptied = target !== null && hasLostWrites(state, target, healthOf(state, target).report?.position ?? null);
     if (!isEmptied || successors(state).length > 0) return [{ kind: 'promotionUnderway', target, master }];
   }
-  if (groupState === null || !hasQuorum(state) || !hasNoSuccessor(state)) return [];
-  const { master, order } = groupState;
+  if (!hasQuorum(state) || !hasNoSuccessor(state)) return [];
   if (order.length === 1) return [{ kind: 'onlyServerDown', server: master }];
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
   const replicas = judged.filter(({ server }) => server !== master);

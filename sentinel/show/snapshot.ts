@@ -10,14 +10,14 @@ import { writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
 import { isNeverPromoted } from '../model/config.js';
-import { hasQuorum, isLive, isPresent, needed, quorumOf } from '../members/members.js';
+import { hasQuorum, isLive, isPresent, needed, quorumOf, masterMonitor } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { soleMaster } from '../detection/successor.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
 import { heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
-import { healthOf, viewOf } from '../state/server-health.js';
+import { healthOf, viewOf, masterHealth } from '../state/server-health.js';
 
 export interface GroupSnapshot {
   readonly group: string;
@@ -191,7 +191,7 @@ function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
 
 function leaseSnapshot(state: State): LeaseSnapshot {
   const { groupState } = state.record;
-  const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
+  const localMonitor = masterMonitor(state);
   const own = { monitor: state.config.self, promise: promiseLeft(state), held: heldMs(state) };
   const others = [...state.peers].map(([monitor, peer]) => ({
     monitor,
@@ -210,10 +210,9 @@ function leaseSnapshot(state: State): LeaseSnapshot {
 }
 
 function lagOf(state: State, server: ServerId, position: Position | null): number | null {
-  const { groupState } = state.record;
-  if (groupState === null || server === groupState.master || position === null) return null;
-  const held = healthOf(state, groupState.master).report?.position ?? null;
-  return held === null ? null : lagBehind(held, position);
+  const master = masterHealth(state);
+  const held = master?.report?.position ?? null;
+  return held === null || position === null || server === master?.server ? null : lagBehind(held, position);
 }
 
 function monitorSnapshot(state: State, monitor: MonitorId): MonitorSnapshot {

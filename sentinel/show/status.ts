@@ -159,7 +159,7 @@ function isHealthy(state: State, server: ServerId): boolean {
 /** Shortly after a change, replicas are still connecting to the new master. */
 function isReconnecting(state: State, { follows, isSyncing }: View): boolean {
   const { groupState } = state.record;
-  if (groupState === null || isSyncing) return false;
+  if (groupState?.master === undefined || isSyncing) return false;
   const changedAtMs = Math.max(state.tenureSinceMs, state.groupStateSinceMs);
   const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < RECONNECT_GRACE_MS;
   return isNew && (follows === groupState.master || !groupState.order.includes(follows ?? groupState.master));

@@ -4,7 +4,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
 import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
-import type { Amendment, Membership, Pause, GroupState } from '../model/group-state.js';
+import type { Amendment, GroupState } from '../model/group-state.js';
 
 /** Times are monotonic ms; `sinceMs` is when the state was entered. */
 export type Leadership = Idle | Looking | Campaigning | Leading | Underway;
@@ -45,7 +45,7 @@ export interface Leading {
 }
 
 /** Elected, and executing a task. */
-export interface Underway {
+export interface Underway<T extends Task = Task> {
   readonly state:
     | 'recording'
     | 'confirming'
@@ -59,7 +59,7 @@ export interface Underway {
     | 'committing'
     | 'activating';
   readonly epoch: Epoch;
-  readonly task: Task;
+  readonly task: T;
   readonly sinceMs: number;
   /** The write in progress, or null. */
   readonly write: Write | null;
@@ -78,68 +78,57 @@ export type Intent =
   | { readonly kind: 'request'; readonly id: string };
 
 /** What an elected leader does with its epoch. */
-export type Task =
-  /** Promote `target` in place of a lost master. */
-  | {
-      readonly kind: 'failover';
-      readonly cause: 'master-down' | 'resumed';
-      readonly target: ServerId;
-      /** Servers whose promotion failed under this leader. */
-      readonly tried: readonly ServerId[];
-      /** A server that was ahead of the successor, which was told to fetch its writes. */
-      readonly source?: ServerId;
-      /** The order to write with the promotion; null to leave it as it is. */
-      readonly order: readonly ServerId[] | null;
-      /** Null: the pause of automatic failovers ends with it. Undefined: it stays as it is. */
-      readonly pause?: null;
-      /** An operator has chosen the target, whatever data it has. */
-      readonly isForced?: true;
-      readonly request: string | null;
-    }
-  /** Switch over to `target`, and set the order. */
-  | {
-      readonly kind: 'switchover';
-      /** The outgoing master. */
-      readonly former: ServerId;
-      readonly target: ServerId;
-      readonly order: readonly ServerId[];
-      /** The master's position when the switchover started. The successor must reach it. Null until it is known. */
-      readonly mark: Position | null;
-      /** The master's final position; null until its writes are held. */
-      readonly held: Position | null;
-      /** The earliest time at which the hold expires by itself; absent until it is requested. */
-      readonly heldUntilMs?: number;
-      readonly request: string | null;
-    }
-  /** Write the first group state, another order, or a pause; the master stays the same. */
-  | {
-      readonly kind: 'update';
-      readonly master: ServerId;
-      readonly order: readonly ServerId[];
-      /** Undefined: it stays as it is. */
-      readonly pause?: Pause | null;
-      readonly request: string | null;
-    }
-  /** Change the members. If the voters change, a majority of the old and one of the new voters agree first. */
-  | {
-      readonly kind: 'members';
-      readonly master: ServerId;
-      readonly next: Membership;
-      /** The master's position when a leaving server had stopped acknowledging its writes. Absent until then. */
-      readonly mark?: Position;
-      readonly request: string | null;
-    }
-  /** Change the agreed settings. */
-  | ({ readonly kind: 'amend'; readonly master: ServerId; readonly request: string | null } & Amendments)
-  /** Undo a switchover: the old master stays. */
-  | {
-      readonly kind: 'rollback';
-      readonly master: ServerId;
-      readonly abortCause: AbortCause;
-      readonly request: string | null;
-      /** The number of failed attempts. Default: 0. */
-      readonly failures?: number;
-    };
+export type Task = Failover | Switchover | Rollback | Update;
+
+interface Requested {
+  /** The operator's request that the task serves; null if there is none. */
+  readonly request: string | null;
+}
+
+/** Promote `target` in place of a lost master. */
+export interface Failover extends Requested {
+  readonly kind: 'failover';
+  readonly cause: 'master-down' | 'resumed';
+  readonly target: ServerId;
+  /** Servers whose promotion failed under this leader. */
+  readonly tried: readonly ServerId[];
+  /** A server that was ahead of the successor, which was told to fetch its writes. */
+  readonly source?: ServerId;
+  /** The order to write with the promotion; absent to leave it as it is. */
+  readonly order?: readonly ServerId[];
+  /** The pause of automatic failovers ends with it. */
+  readonly endsPause?: true;
+  /** An operator has chosen the target, whatever data it has. */
+  readonly isForced?: true;
+}
+
+/** Switch over from `former` to `target`, and set the order. */
+export interface Switchover extends Requested {
+  readonly kind: 'switchover';
+  readonly former: ServerId;
+  readonly target: ServerId;
+  readonly order: readonly ServerId[];
+  /** The master's position that the successor must reach: first a recent one, and the final one once writes are held. */
+  readonly mark?: Position | null;
+  /** The earliest time at which the hold expires by itself; absent until it is requested. */
+  readonly heldUntilMs?: number;
+}
+
+/** Undo a change of master: `target`, the old master, stays. */
+export interface Rollback extends Requested {
+  readonly kind: 'rollback';
+  readonly target: ServerId;
+  readonly abortCause: AbortCause;
+  /** The number of failed attempts. Default: 0. */
+  readonly failures?: number;
+}
+
+/** Write the first group state, or change anything but the master. */
+export interface Update extends Requested, Amendments {
+  readonly kind: 'update';
+  /** The master's position when a leaving server had stopped acknowledging its writes. Absent until then. */
+  readonly mark?: Position;
+}
 
 /**
  * Monitors act on a group state as soon as they have it. So `decided` is written only when a majority has stored
@@ -147,8 +136,8 @@ export type Task =
  */
 export interface Amendments {
   readonly proposed: Amendment;
-  /** Null if the proposal is the whole change. */
-  readonly decided: Amendment | null;
+  /** Absent if the proposal is the whole change. */
+  readonly decided?: Amendment;
 }
 
 /** A version of the group state that is being replicated. */
@@ -157,4 +146,16 @@ export interface Write {
   /** The voters that rejected it because an old promise still binds them. */
   readonly refused: Set<MonitorId>;
   sentAtMs: number;
+}
+
+export function isExecuting<K extends Task['kind']>(
+  leadership: Leadership,
+  kind: K,
+): leadership is Underway<Extract<Task, { kind: K }>> {
+  return 'task' in leadership && leadership.task.kind === kind;
+}
+
+/** Whether the leader is adding or removing a member, or withdrawing such a change. */
+export function isChangingMembers(leadership: Leadership): leadership is Underway<Update> {
+  return isExecuting(leadership, 'update') && 'next' in leadership.task.proposed;
 }

@@ -3,7 +3,7 @@
 import { newHealth, type ServerHealth } from './detector.js';
 import type { ServerId } from '../model/ids.js';
 import type { SaveProgress, View } from '../model/message.js';
-import type { Activity, ServerReport } from '../model/report.js';
+import type { Activity, ServerReport, Position } from '../model/report.js';
 import type { State } from './state.js';
 
 /** Creates the entry on first use. */
@@ -13,6 +13,22 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
   const health = newHealth(server, state.now);
   state.serverHealth.set(server, health);
   return health;
+}
+
+/** The health of the recorded master; null if there is none. */
+export function masterHealth(state: State): ServerHealth | null {
+  const master = state.record.groupState?.master;
+  return master === undefined ? null : healthOf(state, master);
+}
+
+/** The master, unless it is being changed; otherwise null. */
+export function stableMaster({ record: { groupState } }: State): ServerId | null {
+  return groupState?.phase === 'stable' ? (groupState.master ?? null) : null;
+}
+
+/** The position in the server's last report; null if it is unknown. */
+export function positionOf(state: State, server: ServerId): Position | null {
+  return healthOf(state, server).report?.position ?? null;
 }
 
 export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, health: ServerHealth): View {

@@ -225,11 +225,13 @@ export function sendHeartbeatSoon(state: State): void {
 export function emitEvent(state: State, data: EventData, given: Version | null = state.record.groupState): void {
   const { groupState } = state.record;
   const version = given === null ? null : { epoch: given.epoch, version: given.version };
-  const atUnixMs = Math.round(state.now + state.unixOffsetMs);
-  emit(state, {
-    kind: 'event',
-    event: { atUnixMs, version, master: groupState?.master ?? null, ...data },
-  });
+  const event = { atUnixMs: unixMs(state), version, master: groupState?.master ?? null, ...data };
+  emit(state, { kind: 'event', event });
+}
+
+/** The current Unix time in ms, for display. */
+export function unixMs({ now, unixOffsetMs }: Pick<State, 'now' | 'unixOffsetMs'>): number {
+  return Math.round(now + unixOffsetMs);
 }
 
 /** Progress in saving a server's diverged writes. */

@@ -339,7 +339,7 @@ export class ClusterController implements ClusterControl {
       });
     }
     const outcome = await cluster.store(next);
-    if (outcome.kind === 'configured') return;
+    if (outcome.kind === 'stored') return;
     if (UNDECIDED.includes(outcome.kind)) {
       throw new AppError('E_TIMEOUT', 'the majority was lost while the change was being stored', {
         hint: 'It takes effect on all hosts or on none. When the majority is back, see: ts config history',

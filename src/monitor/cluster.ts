@@ -100,12 +100,12 @@ export class Cluster {
 
   /** The feature level in force; null until this host has a revision. */
   level(): number | null {
-    return this.#core.state.record.groupState?.configuration?.level ?? null;
+    return this.#core.state.record.groupState?.value?.level ?? null;
   }
 
   /** The latest revision that this host would start from after a power cut. */
   durableRevision(): number {
-    return this.#core.state.durable.groupState?.configuration?.revision ?? 0;
+    return this.#core.state.durable.groupState?.value?.revision ?? 0;
   }
 
   access(): AccessPolicy {
@@ -150,11 +150,11 @@ export class Cluster {
 
   /** Throws AppError E_CONFIG if the revision is too large. */
   async store(revision: Revision): Promise<Outcome> {
-    const outcome = await this.request({ kind: 'configure', configuration: encodeRevision(revision) });
+    const outcome = await this.request({ kind: 'store', value: encodeRevision(revision) });
     const own = revision.history.at(-1);
     // Another leader may have completed it.
     const isStored = this.#stored?.history.some((entry) => isDeepStrictEqual(entry, own)) === true;
-    return isStored ? { kind: 'configured', revision: revision.number } : outcome;
+    return isStored ? { kind: 'stored', revision: revision.number } : outcome;
   }
 
   close(): Promise<void> {
@@ -173,8 +173,8 @@ export class Cluster {
     const [before, { groupState }] = [this.#seen, this.#core.state.record];
     if (groupState === before || groupState === null) return false;
     this.#seen = groupState;
-    const { configuration } = groupState;
-    if (configuration === undefined || isDeepStrictEqual(configuration, before?.configuration))
+    const configuration = groupState.value;
+    if (configuration === undefined || isDeepStrictEqual(configuration, before?.value))
       return !isDeepStrictEqual([groupState.voters, groupState.next], [before?.voters, before?.next]);
     const decoded = decodeRevision(configuration);
     if (decoded === null)

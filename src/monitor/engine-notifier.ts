@@ -44,7 +44,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
     wasStale = mayBeStale;
     wasWitness = detachment !== null;
     const leaving = leavingServer(state);
-    const master = groupState?.phase === 'stable' ? groupState.master : null;
+    const master = groupState?.phase === 'stable' ? (groupState.master ?? null) : null;
     engine.noteGroup?.({
       servers: serversOf(state),
       voters: votersOf(state),

@@ -37,7 +37,7 @@ export interface ReleaseReport {
 
 export function lastStateOf(state: GroupState | null): ReleaseRecord['last'] {
   if (state === null) return null;
-  const { epoch, version, phase, master, voters, next } = state;
+  const { epoch, version, phase, master = null, voters, next } = state;
   return { epoch, version, master: phase === 'stable' && next === null ? master : null, voters: [...voters] };
 }
 

@@ -23,7 +23,7 @@ const FORMAT = 'quorate-state';
 
 /** The level at which the records are written. It is the oldest until the cluster has a configuration. */
 export function levelOf(records: DurableRecords): number {
-  return records.get(CLUSTER)?.groupState?.configuration?.level ?? LEVELS.oldest;
+  return records.get(CLUSTER)?.groupState?.value?.level ?? LEVELS.oldest;
 }
 
 /** The highest level that a build must support to use the records: a proposed one counts, too. */

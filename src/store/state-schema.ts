@@ -25,7 +25,7 @@ const groupState = z.strictObject({
   epoch: EPOCH,
   version: COUNT,
   phase: z.enum(['stable', 'promoting', 'switchover']),
-  master: SERVER,
+  master: z.optional(SERVER),
   target: z.nullable(SERVER),
   order: z.array(SERVER),
   voters: z.array(MONITOR),

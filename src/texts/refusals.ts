@@ -71,11 +71,9 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
   masterSettled: ['done', ({ master }) => `${master} is the master already.`],
   restoreSet: ['done', ({ restore }) => (restore === null ? 'The restore has ended.' : restoreText(restore))],
-  checkpointSaved: ['done', () => 'The checkpoint is saved.'],
-  checkpointConflict: ['E_CONFLICT', () => 'the checkpoint has changed; read it again'],
   pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are enabled.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
-  configured: ['done', ({ revision }) => `Revision ${revision} of the cluster configuration is stored.`],
+  stored: ['done', ({ revision }) => `Revision ${revision} of the cluster configuration is stored.`],
   memberSettled: [
     'done',
     ({ change, member }) =>
@@ -330,9 +328,9 @@ function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
   if (change.kind === 'restore') return 'a step of a restore';
-  if (change.kind === 'checkpoint') return 'a checkpoint';
   if (change.kind === 'reset') return 'a cluster reset';
-  if (change.kind === 'configure') return 'a change of the cluster configuration';
+  if (change.kind === 'store')
+    return change.value.level === 0 ? 'a checkpoint' : 'a change of the cluster configuration';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';
   return `to ${change.kind} ${splitAddress(change.server ?? change.monitor ?? '').host}`;

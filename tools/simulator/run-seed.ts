@@ -68,7 +68,7 @@ export interface SeedOptions {
 const POLL_MS = 100;
 
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
-  if (scenario.settings.isCluster === true) return runUpgrade(scenario, options);
+  if (scenario.servers === 0) return runUpgrade(scenario, options);
   const first = newRun(scenario, options);
   const { world } = first;
   const { seed, clocks, others = [], persistentFault } = scenario;
@@ -126,7 +126,7 @@ function runUpgrade(scenario: Scenario, options: SeedOptions): SeedResult {
     repair(world);
     faultsEndMs = world.now;
     for (const { n } of hosts) injectFault(world, { kind: 'install', n, ...UNIVERSAL }, index++);
-    while (hosts.some(({ disk }) => disk?.groupState?.configuration?.level !== UNIVERSAL.newest)) {
+    while (hosts.some(({ disk }) => disk?.groupState?.value?.level !== UNIVERSAL.newest)) {
       if (world.now - faultsEndMs > UPGRADE_TIMEOUT_MS) throw new Violation('recovery', 'the upgrade is not finished');
       injectFault(world, { kind: 'requestLevel', n: world.random.pick(hosts).n, level: UNIVERSAL.newest }, index++);
       world.run(10 * POLL_MS);

@@ -2,7 +2,7 @@
 
 import { deflateSync, inflateSync } from 'node:zlib';
 import * as z from 'zod/mini';
-import { MAX_CONFIGURATION_LENGTH, type Configuration } from '../../../sentinel/index.js';
+import { MAX_VALUE_LENGTH, type Value } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import { LEVELS } from '../../platform/version.js';
@@ -121,7 +121,7 @@ const MAX_PLAIN_BYTES = 32_768;
  * Drops as much old history as the size limits require.
  * @throws AppError E_CONFIG if the document alone is too large
  */
-export function encodeRevision({ number, document, access, level, added, history }: Revision): Configuration {
+export function encodeRevision({ number, document, access, level, added, history }: Revision): Value {
   const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
   const content = { document, access, added: [...added] };
   let bytes = sizeOf({ ...content, history });
@@ -129,7 +129,7 @@ export function encodeRevision({ number, document, access, level, added, history
     if (bytes <= MAX_REVISION_BYTES) {
       const json = JSON.stringify({ ...content, history: history.slice(dropped) });
       const text = bytes <= MAX_PLAIN_BYTES ? json : deflateSync(json).toString('base64');
-      if (text.length <= MAX_CONFIGURATION_LENGTH) return { revision: number, level, text };
+      if (text.length <= MAX_VALUE_LENGTH) return { revision: number, level, text };
     }
     bytes -= sizeOf(history[dropped] ?? '');
   }
@@ -146,7 +146,7 @@ const encodedSchema = z.object({
 });
 
 /** Null if the text is malformed. Keys that are not shared are dropped. */
-export function decodeRevision({ revision, level, text }: Configuration): Revision | null {
+export function decodeRevision({ revision, level, text }: Value): Revision | null {
   const { data } = encodedSchema.safeParse(parseJson(expanded(text)));
   if (data === undefined) return null;
   return { ...data, number: revision, level, document: sharedPartOf(data.document), added: new Map(data.added) };

@@ -52,7 +52,7 @@ const groupState: z.ZodMiniType<GroupState> = z.object({
   epoch,
   version: count,
   phase,
-  master: server,
+  master: z.optional(server),
   target: z.nullable(server),
   order: list(server),
   voters: list(monitor),

@@ -4,7 +4,7 @@
 import * as z from 'zod/mini';
 import {
   MAX_ANCESTORS,
-  MAX_CONFIGURATION_LENGTH,
+  MAX_VALUE_LENGTH,
   MAX_MEMBERS,
   type Epoch,
   type MonitorId,
@@ -46,10 +46,10 @@ export const restoreSchema = z.object({
   step: z.enum(['saving', 'loading', 'loaded', 'rebuilding']),
 });
 
-export const configurationSchema = z.object({
+export const valueSchema = z.object({
   revision: countSchema,
   level: countSchema,
-  text: z.string().check(z.maxLength(MAX_CONFIGURATION_LENGTH)),
+  text: z.string().check(z.maxLength(MAX_VALUE_LENGTH)),
 });
 
 export const checkpointSchema = z.string().check(z.maxLength(200));
@@ -57,10 +57,9 @@ export const checkpointSchema = z.string().check(z.maxLength(200));
 /** The fields of a group state that hold agreed settings. */
 export const AMENDMENT_FIELDS = {
   acknowledgements: z.optional(z.object({ required: countSchema, guaranteed: countSchema })),
-  configuration: z.optional(configurationSchema),
-  proposal: z.optional(configurationSchema),
+  value: z.optional(valueSchema),
+  proposal: z.optional(valueSchema),
   restore: z.optional(restoreSchema),
-  checkpoint: z.optional(checkpointSchema),
 };
 
 /** A list with one entry per server or monitor of a group. */

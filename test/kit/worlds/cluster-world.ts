@@ -5,9 +5,9 @@ import {
   clusterConfig,
   monitorId,
   type Change,
-  type Configuration,
   type Effect,
   type Outcome,
+  type Value,
 } from '../../../sentinel/index.js';
 import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from './random-faults.js';
@@ -51,15 +51,15 @@ export class ClusterWorld {
   }
 
   /** The configuration in force on a host. */
-  on(n: number): Configuration | undefined {
-    return this.world.host(n).state?.record.groupState?.configuration;
+  on(n: number): Value | undefined {
+    return this.world.host(n).state?.record.groupState?.value;
   }
 
   /** Requests the revision after the one that the host has, unless another is given. */
   propose(n: number, text: string, revision = (this.on(n)?.revision ?? 0) + 1): void {
     this.world.request(n, text, {
-      kind: 'configure',
-      configuration: { revision, level: this.on(n)?.level ?? 1, text },
+      kind: 'store',
+      value: { revision, level: this.on(n)?.level ?? 1, text },
     });
   }
 
@@ -80,13 +80,13 @@ export class ClusterWorld {
   }
 
   /** Waits until the running members agree, and returns their configuration. */
-  settle(): Configuration | undefined {
+  settle(): Value | undefined {
     this.world.runUntil('all monitors agree', () => this.isAtRest());
     for (const [text, outcome] of this.outcomes) {
-      if (outcome.kind === 'configured') expect(this.texts.get(outcome.revision), 'an accepted change').to.equal(text);
+      if (outcome.kind === 'stored') expect(this.texts.get(outcome.revision), 'an accepted change').to.equal(text);
       if (REFUSALS.has(outcome.kind)) expect([...this.texts.values()], outcome.kind).not.to.include(text);
     }
-    const configuration = this.#members()[0]?.record.groupState?.configuration;
+    const configuration = this.#members()[0]?.record.groupState?.value;
     expect(configuration?.revision ?? 0, 'the last revision').to.equal(Math.max(0, ...this.texts.keys()));
     return configuration;
   }
@@ -117,7 +117,7 @@ export class ClusterWorld {
 
   #checkRevisions(world: World): void {
     for (const { state } of world.hosts.values()) {
-      const configuration = state?.record.groupState?.configuration;
+      const configuration = state?.record.groupState?.value;
       if (configuration === undefined) continue;
       const { revision, text } = configuration;
       if ((this.texts.get(revision) ?? text) !== text) expect.fail(`revision ${revision} has two texts`);

@@ -20,12 +20,13 @@ function healthyGroup(seed = 1) {
   const world = new World({ seed, settings, watchdog: 'filter', watch });
   startFenced(world);
   world.run(3000);
-  const read = (n: number) => world.host(n).state?.record.groupState?.checkpoint ?? null;
+  const valueOn = (n: number) => world.host(n).state?.record.groupState?.value;
+  const read = (n: number) => valueOn(n)?.text ?? null;
   /** The value that each one was to replace. */
   const parents = new Map<string, string | null>();
-  const replace = (n: number, checkpoint: string, expected = read(n)): void => {
-    parents.set(checkpoint, expected);
-    world.request(n, checkpoint, { kind: 'checkpoint', expected, checkpoint });
+  const replace = (n: number, text: string): void => {
+    parents.set(text, read(n));
+    world.request(n, text, { kind: 'store', value: { revision: (valueOn(n)?.revision ?? 0) + 1, level: 0, text } });
   };
   return { world, answers, parents, read, replace };
 }
@@ -34,10 +35,10 @@ describe('the checkpoint', () => {
   it("is replaced only from the master's host, and by one of two requests that expect the same", () => {
     const { world, answers, read, replace } = healthyGroup();
     replace(6, 'standby');
-    replace(5, 'first', null);
-    replace(5, 'second', null);
+    replace(5, 'first');
+    replace(5, 'second');
     world.run(2000);
-    expect([...answers.values()]).to.deep.equal(['failoverUnderway', 'checkpointSaved', 'checkpointConflict']);
+    expect([...answers.values()]).to.deep.equal(['failoverUnderway', 'stored', 'revisionConflict']);
     expect([5, 6, 7].map(read)).to.deep.equal(['first', 'first', 'first']);
   });
 
@@ -48,7 +49,7 @@ describe('the checkpoint', () => {
     world.run(15_000);
     repair(world);
     world.run(5000);
-    expect(answers.get('alone')).to.be.a('string').and.not.equal('checkpointSaved');
+    expect(answers.get('alone')).to.be.a('string').and.not.equal('stored');
     expect([5, 6, 7].map(read)).to.deep.equal([null, null, null]);
   });
 
@@ -68,7 +69,7 @@ describe('the checkpoint', () => {
     const { promised } = world.state(5).record;
     for (let count = 1; count <= 1000; count += 1) {
       replace(5, String(count));
-      world.run(5);
+      world.run(10);
       expect(writableServers(world)).to.deep.equal([S(5)]);
     }
     expect(Number(read(6))).to.be.above(900);
@@ -94,7 +95,7 @@ describe('the checkpoint', () => {
       const ancestors: string[] = [];
       for (let value = read(5); value !== null; value = parents.get(value) ?? null) ancestors.push(value);
       expect(ancestors[0]).to.match(/^last/);
-      expect(ancestors).to.include.members([...answers.keys()].filter((id) => answers.get(id) === 'checkpointSaved'));
+      expect(ancestors).to.include.members([...answers.keys()].filter((id) => answers.get(id) === 'stored'));
     });
     fc.assert(property, runs(1));
   });

@@ -22,7 +22,7 @@ function bed(pause: Pause | null = null) {
       revision: () => now.revision,
       store: async (next) => {
         if (now.hasQuorum) now.revision = next;
-        return now.hasQuorum ? { kind: 'configured', revision: next.number } : { kind: 'majorityLost' };
+        return now.hasQuorum ? { kind: 'stored', revision: next.number } : { kind: 'majorityLost' };
       },
     },
     local: {

@@ -8,7 +8,7 @@ import { E, Lab, M, S, voteOf } from '../../kit/worlds/lab.js';
 const promoting: Underway = {
   state: 'promoting',
   epoch: E(1),
-  task: { kind: 'failover', cause: 'master-down', target: S(6), tried: [], order: null, request: null },
+  task: { kind: 'failover', cause: 'master-down', target: S(6), tried: [], request: null },
   sinceMs: 0,
   write: null,
   trail: [],

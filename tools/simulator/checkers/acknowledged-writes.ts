@@ -7,7 +7,7 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { configsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
-import { isNewer, newestGroupState } from '../model/voters.js';
+import { isNewer, newestGroupState, masterIn } from '../model/voters.js';
 
 type Group = Pick<Cluster, 'servers' | 'excuse'>;
 
@@ -87,7 +87,7 @@ export function watchCommits(cluster: Cluster): Observer {
   };
   const onWritten = (groupState: GroupState | null): void => {
     if (groupState === null || (newest !== null && !isNewer(groupState, newest))) return;
-    const { master, phase } = groupState;
+    const [master, { phase }] = [masterIn(groupState), groupState];
     if (newest !== null && master !== newest.master) acknowledged.delete(master);
     const mark = isGuaranteed(newest) ? undefined : acknowledged.get(master);
     newest = groupState;

@@ -21,7 +21,7 @@ export function trackAssumptions(cluster: Cluster): Assumptions {
   /** The masters without a watchdog that an operator has declared stopped, until they really are. */
   const overridden = new Set<ModelServer>();
   const onGroupState = ({ master, forced, isDisarmed, phase }: GroupState): void => {
-    const server = cluster.servers.get(master);
+    const server = master && cluster.servers.get(master);
     if (server !== undefined && phase === 'promoting' && forced !== undefined && isDisarmed === true)
       overridden.add(server);
   };

@@ -1,6 +1,6 @@
 // Checks the feature level, in a world whose monitors run the instance that stores the cluster configuration.
 
-import type { Configuration, GroupState } from '../../../sentinel/index.js';
+import type { GroupState, Value } from '../../../sentinel/index.js';
 import type { Cluster, Observer } from '../model/cluster.js';
 import type { Host } from '../model/host.js';
 import { Violation } from '../model/violation.js';
@@ -23,10 +23,10 @@ export function watchFeatureLevel(cluster: Cluster): Observer {
   const proposed = new Set<string>();
   const levels = new Map<number, number>();
 
-  const checkProposal = (leader: Host, { configuration, proposal }: GroupState): void => {
+  const checkProposal = (leader: Host, { value, proposal }: GroupState): void => {
     if (proposal === undefined || proposed.has(proposal.text)) return;
     proposed.add(proposal.text);
-    if (proposal.level <= (configuration?.level ?? 1)) return;
+    if (proposal.level <= (value?.level ?? 1)) return;
     // A leader that was paused reads old heartbeats as new ones.
     const { now } = cluster.scheduler;
     const sinceMs = (now - leader.awakeSinceMs < HEARTBEAT_AGE_MS ? leader.stoppedAtMs : now) - HEARTBEAT_AGE_MS;
@@ -36,7 +36,7 @@ export function watchFeatureLevel(cluster: Cluster): Observer {
     if (behind !== undefined)
       throw new Violation('level-rise', `${leader.monitor} proposes level ${proposal.level} without ${behind.monitor}`);
   };
-  const checkInForce = (host: Host, { revision, level, text }: Configuration): void => {
+  const checkInForce = (host: Host, { revision, level, text }: Value): void => {
     const voters = [...cluster.hosts.keys()];
     if (!holdsForMajority(voters, (voter) => storedBy.get(text)?.has(voter) === true))
       throw new Violation('level-in-force', `${host.monitor} works at level ${level} before a majority has stored it`);
@@ -58,7 +58,7 @@ export function watchFeatureLevel(cluster: Cluster): Observer {
         `${host.monitor} accepts level ${unsupported.level}, which its build lacks`,
       );
     checkProposal(host, groupState);
-    if (groupState.configuration !== undefined) checkInForce(host, groupState.configuration);
+    if (groupState.value !== undefined) checkInForce(host, groupState.value);
   };
 
   return {
@@ -70,6 +70,6 @@ export function watchFeatureLevel(cluster: Cluster): Observer {
   };
 }
 
-function revisionsIn(groupState: GroupState | null): readonly Configuration[] {
-  return [groupState?.configuration, groupState?.proposal].filter((each) => each !== undefined);
+function revisionsIn(groupState: GroupState | null): readonly Value[] {
+  return [groupState?.value, groupState?.proposal].filter((each) => each !== undefined);
 }

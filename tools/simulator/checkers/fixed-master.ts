@@ -7,6 +7,7 @@ import { isAwake, type Host } from '../model/host.js';
 import { downAfterMsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
 import { isRequested, watchDecisions } from './decisions.js';
+import { masterIn } from '../model/voters.js';
 
 /** A fault of the master's own host may still fence it this long afterwards, on top of `downAfterMs`. */
 const SETTLED_MS = 2000;
@@ -20,7 +21,7 @@ export function watchFixedMaster(cluster: Cluster): Observer {
   const decisions = watchDecisions(cluster, ({ host, groupState, before }) => {
     // The next leader completes a change that an operator has begun.
     const isNew = before?.phase === 'stable' && before.version === groupState.version - 1;
-    const hasRestarted = cluster.servers.get(groupState.master)?.instance !== writers.get(groupState.master);
+    const hasRestarted = cluster.servers.get(masterIn(groupState))?.instance !== writers.get(masterIn(groupState));
     if (isNew && !hasRestarted && groupState.phase !== 'stable' && !isRequested(host))
       throw new Violation('fixed-master', `${host.monitor} replaces ${groupState.master} without a request`);
   });
@@ -57,7 +58,7 @@ export function watchFixedMaster(cluster: Cluster): Observer {
 function isServingAlone(cluster: Cluster, host: Host): boolean {
   const groupState = host.state?.record.groupState;
   if (groupState?.soleVoter !== host.monitor || groupState.phase !== 'stable') return false;
-  const master = cluster.servers.get(groupState.master);
+  const master = cluster.servers.get(masterIn(groupState));
   const isFast = host.busyMs === 0 && host.diskMs <= SLOW_DISK_MS && master?.slowMs === 0;
   return isAwake(host) && isFast && master.isWritable;
 }

@@ -7,7 +7,7 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { downAfterMsAt } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
-import { isSeenByMajority } from '../model/voters.js';
+import { isSeenByMajority, masterIn } from '../model/voters.js';
 import { isRequested, watchDecisions, type Decision } from './decisions.js';
 
 const SAMPLE_MS = 20;
@@ -29,12 +29,13 @@ export function watchNeedlessFailovers(cluster: Cluster): Observer {
     const { now } = cluster.scheduler;
     const graceMs = downAfterMsAt(cluster, host) + SETTLED_MS;
     // A switchover that can be neither completed nor rolled back ends as a failover, possibly under the next leader.
-    if (before?.phase === 'switchover' || groupState.phase === 'switchover') switchoverAtMs.set(groupState.master, now);
-    const isAfterSwitchover = now - (switchoverAtMs.get(groupState.master) ?? Number.NEGATIVE_INFINITY) < graceMs;
+    if (before?.phase === 'switchover' || groupState.phase === 'switchover')
+      switchoverAtMs.set(masterIn(groupState), now);
+    const isAfterSwitchover = now - (switchoverAtMs.get(masterIn(groupState)) ?? Number.NEGATIVE_INFINITY) < graceMs;
     // A leader completes its predecessor's failover, because the successor may already have been promoted.
     if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || plans.has(groupState.epoch)) return;
     if (!isAfterSwitchover) plans.add(groupState.epoch);
-    const master = cluster.servers.get(groupState.master);
+    const master = cluster.servers.get(masterIn(groupState));
     if (master === undefined || !isHealthy(master) || isRequested(host)) return;
     const sinceMs = healthySinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;

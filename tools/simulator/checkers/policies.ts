@@ -6,7 +6,7 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { downAfterMsOf } from '../model/timeouts.js';
 import { Violation } from '../model/violation.js';
-import { isSeenByMajority } from '../model/voters.js';
+import { isSeenByMajority, masterIn } from '../model/voters.js';
 import { isRequested, watchDecisions, type Decision } from './decisions.js';
 
 /** No leader may change the master automatically, or drop a pause, before that pause expires. */
@@ -72,14 +72,14 @@ export function watchConfirmDelay(cluster: Cluster): Observer {
     [...cluster.hosts.values()].every((host) => isAwake(host) && cluster.network.reaches(host.n, server.n));
   const check = (decision: Decision): void => {
     const { host, groupState } = decision;
-    const healthy = lastHealthy.get(groupState.master);
+    const healthy = lastHealthy.get(masterIn(groupState));
     if (!isLoss(decision) || isRequested(host) || healthy === undefined) return;
     const lastedMs = cluster.scheduler.now - healthy.atMs;
     const delayMs = shortestMs(cluster, cluster.configOf(host.monitor).confirmDelayMs ?? 0);
     if (lastedMs >= delayMs) return;
-    if (cluster.servers.get(groupState.master)?.instance !== healthy.instance)
+    if (cluster.servers.get(masterIn(groupState))?.instance !== healthy.instance)
       return cluster.excuse('confirm-delay/restarted');
-    const lostAtMs = losses.of(groupState.master);
+    const lostAtMs = losses.of(masterIn(groupState));
     if (lostAtMs.length >= CRASH_LOOP.losses && cluster.scheduler.now - Math.min(...lostAtMs) >= delayMs)
       return cluster.excuse('confirm-delay/crash-loop');
     throw new Violation(

@@ -14,7 +14,7 @@ import { commonOffset, missingBytes, type Segments } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import { Violation } from '../model/violation.js';
-import { electoratesOf, isMajorityOf, isSeenByMajority, localMonitorOf } from '../model/voters.js';
+import { electoratesOf, isMajorityOf, isSeenByMajority, localMonitorOf, masterIn } from '../model/voters.js';
 import { watchDecisions } from './decisions.js';
 
 /** A leader must know the position of a replica that has been reachable and unchanged for this long. */
@@ -40,7 +40,7 @@ export function watchSuccessors(cluster: Cluster): Observer {
     stability.update();
     const heard = highWaterMarks.get(`${groupState.epoch} ${host.monitor}`)?.highWaterMarks ?? [];
     const silenceMs = (monitor: MonitorId): number => cluster.scheduler.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
-    const tenure = tenures.get(groupState.master);
+    const tenure = tenures.get(masterIn(groupState));
     check({
       cluster,
       host,
@@ -110,14 +110,14 @@ function knownHighWaterMarks(
   // A slow disk may still hold the high-water mark of a former master.
   const own = {
     voter: host.monitor,
-    highWaterMark: host.disk?.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
+    highWaterMark: host.disk !== null && host.disk.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
   };
   const ownHighWaterMark = isHighWaterMarkOfEmptyMaster(cluster, host, { own: own.highWaterMark, heard })
     ? null
     : own.highWaterMark;
   return [own, ...heard].flatMap(({ voter, highWaterMark }): KnownHighWaterMark[] => {
     if (highWaterMark === null) return [];
-    if (isSoleObserver(cluster, voter, groupState.master))
+    if (isSoleObserver(cluster, voter, masterIn(groupState)))
       return [{ highWaterMark, excuse: 'high-water-mark/seen-only-by-local-monitor' }];
     const isOther = voter === host.monitor ? ownHighWaterMark === null : !isRelated(highWaterMark, ownHighWaterMark);
     return [{ highWaterMark, excuse: isOther ? 'high-water-mark/other-lineage' : null }];
@@ -216,7 +216,7 @@ function check(choice: Choice): void {
   if (tenure === undefined) return;
   const held = commonOffset(tenure, { lineages: target.lineages, offset: target.position.offset });
   for (const other of cluster.servers.values()) {
-    const isPossible = other !== target && belongs(groupState, other.id) && isEligible(other, groupState.master);
+    const isPossible = other !== target && belongs(groupState, other.id) && isEligible(other, masterIn(groupState));
 
     const reach = commonOffset(tenure, { lineages: other.lineages, offset: other.position.offset });
     if (!isPossible || !cluster.network.reaches(host.n, other.n) || reach < held) continue;
@@ -247,7 +247,7 @@ function checkSource(
   const { lineage, offset } = target.position;
   for (const other of cluster.servers.values()) {
     const isAhead = other.position.lineage === lineage && other.position.offset > offset;
-    if (!isAhead || !belongs(groupState, other.id) || !hasCopy(other, groupState.master)) continue;
+    if (!isAhead || !belongs(groupState, other.id) || !hasCopy(other, masterIn(groupState))) continue;
     if (isKnown(other) && isKnown(target))
       throw new Violation('best-successor', `${host.monitor} promotes ${server} without the writes of ${other.id}`);
   }

@@ -1,6 +1,6 @@
 // Voters and majorities, computed independently of the core so that the checkers do not share its bugs.
 
-import type { DurableRecord, MonitorId, GroupState } from '../../../sentinel/index.js';
+import type { DurableRecord, MonitorId, GroupState, ServerId } from '../../../sentinel/index.js';
 import { isAwake, type Host } from './host.js';
 import type { ModelServer } from './model-server.js';
 import type { Cluster } from './cluster.js';
@@ -73,4 +73,10 @@ export function isSeenByMajority(cluster: Cluster, server: ModelServer): boolean
 /** Whether the server is a member, or about to become one. Before the first group state, all are. */
 export function isListed(groupState: GroupState | null, { id }: ModelServer): boolean {
   return groupState === null || groupState.order.includes(id) || groupState.next?.order.includes(id) === true;
+}
+
+/** The master in a group state of a world that has servers. */
+export function masterIn({ master }: GroupState): ServerId {
+  if (master === undefined) throw new Error('the group state names no master');
+  return master;
 }

@@ -17,7 +17,7 @@ import { keepBusy, localTime } from '../model/host.js';
 import { snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
-import { newestGroupState } from '../model/voters.js';
+import { newestGroupState, masterIn } from '../model/voters.js';
 
 /** `n` and `m` identify hosts by the last octet of their address. */
 export type Fault =
@@ -245,7 +245,7 @@ export type OperatorAction =
 /** The operator rejoins a failed master by moving it to the end of the order. */
 export function rejoinFailed(world: World): void {
   const groupState = newestGroupState(world);
-  const master = groupState?.phase === 'stable' ? world.servers.get(groupState.master) : undefined;
+  const master = groupState?.phase === 'stable' ? world.servers.get(masterIn(groupState)) : undefined;
   if (groupState?.failed === undefined || master === undefined || world.host(master.n).state?.requests.size !== 0)
     return;
   const rest = groupState.order.filter((server) => server !== master.id).toReversed();
@@ -450,10 +450,10 @@ function operate(world: World, action: OperatorAction, id: string): void {
   if (action.kind === 'reset') return world.request(action.n, id, { kind: 'reset' });
   if (action.kind === 'force') return world.request(action.n, id, { kind: 'force', server: world.server(action.m).id });
   if (action.kind === 'requestLevel') {
-    const revision = (host.state?.record.groupState?.configuration?.revision ?? 0) + 1;
+    const revision = (host.state?.record.groupState?.value?.revision ?? 0) + 1;
     return world.request(action.n, id, {
-      kind: 'configure',
-      configuration: { revision, level: action.level, text: id },
+      kind: 'store',
+      value: { revision, level: action.level, text: id },
     });
   }
   if (action.kind === 'pauseFailovers') {

@@ -21,6 +21,7 @@ import { answerProbe, limitFullSyncs } from '../model/replication.js';
 import type { Cluster } from '../model/cluster.js';
 import { escalate, maybeReadmit, type ProcessContext } from './server-process.js';
 import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous-replication.js';
+import { masterIn } from '../model/voters.js';
 
 /** What an effect needs from the process that runs it. */
 export interface EffectContext extends ProcessContext {
@@ -103,7 +104,7 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
   const witnesses = action.kind === 'promote' ? (action.witnesses ?? 0) : 0;
   const { groupState = null, promised: epoch } = host.state?.record ?? {};
   if (witnesses === 0 || groupState === null || epoch === undefined) return send();
-  const lost = serverOf(cluster, groupState.master);
+  const lost = serverOf(cluster, masterIn(groupState));
   const check = { cluster, host, successor: server, epoch, lost, covered: new Set<ModelServer>() };
   gather(check, context, {
     witnesses,

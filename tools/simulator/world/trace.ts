@@ -60,8 +60,11 @@ function describe(message: Message): string | null {
       return message.refusal === null
         ? `votes in epoch ${message.epoch}`
         : `refuses epoch ${message.epoch}: ${voteRefusalText(message.refusal)}`;
-    case 'write':
-      return `write ${message.epoch}/${message.groupState.version}: ${message.groupState.phase} ${hostOf(message.groupState.target ?? message.groupState.master)}`;
+    case 'write': {
+      const { version, phase, target, master } = message.groupState;
+      const server = target ?? master;
+      return `write ${message.epoch}/${version}: ${phase}${server === undefined ? '' : ` ${hostOf(server)}`}`;
+    }
     case 'written':
       return `${message.isStored ? 'stored' : 'did not store'} ${message.epoch}/${message.version}`;
     case 'actionRequest':

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { deflateSync } from 'node:zlib';
 import { expect } from 'chai';
-import { MAX_CONFIGURATION_LENGTH } from '../../../../sentinel/index.js';
+import { MAX_VALUE_LENGTH } from '../../../../sentinel/index.js';
 import {
   decodeRevision,
   encodeRevision,
@@ -28,7 +28,7 @@ describe('the encoding of a revision', () => {
     const first = nextRevision(empty, documentOf(3000), AUTHOR);
     const second = nextRevision(first, documentOf(3001), AUTHOR);
     const encoded = encodeRevision(second);
-    expect(encoded.text.length).to.be.below(MAX_CONFIGURATION_LENGTH / 3);
+    expect(encoded.text.length).to.be.below(MAX_VALUE_LENGTH / 3);
     expect(decodeRevision(encoded)).to.deep.equal({ ...second, history: second.history.slice(1) });
   });
 

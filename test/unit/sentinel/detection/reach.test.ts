@@ -14,7 +14,7 @@ function isolatedMaster(): Lab {
 describe('a master that a majority cannot reach', () => {
   it('is abandoned, and only its local monitor still considers it healthy', () => {
     const { state } = isolatedMaster();
-    expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, M(5)]);
+    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([true, M(5)]);
   });
 
   it('is no longer granted a lease, although its local monitor requests one', () => {
@@ -42,6 +42,6 @@ describe('a master that a majority cannot reach', () => {
     const lab = isolatedMaster().cut(7);
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
-    expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, null]);
+    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([true, null]);
   });
 });

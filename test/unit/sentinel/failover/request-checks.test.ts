@@ -185,16 +185,18 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
   });
 
-  it('is executed in the epoch of the leader, or in a new one if a monitor has promised a later epoch', () => {
-    for (const [promised, kind, epoch] of [
-      [2, 'write', 2],
-      [4, 'voteRequest', 5],
+  it('is executed in the epoch of a leader with a lease, unless a monitor has promised a later epoch', () => {
+    for (const [promised, hasLease, kind, epoch] of [
+      [2, true, 'write', 2],
+      [2, false, 'voteRequest', 3],
+      [4, true, 'voteRequest', 5],
     ] as const) {
       const lab = healthy().ask(order(5, 7, 6), 'first');
       for (const n of [6, 7]) lab.hear(n, { ...refusalOf(lab), isGranted: true });
       stored(lab);
       lab.pass(10);
       expect(lab.leadership).to.equal('leading');
+      if (hasLease) lab.grantLease();
       lab.meet({ promised: E(promised) }, { promised: E(2) }).take();
       lab.askOrder(6, 5, 7);
       expect(lab.sent(kind)[0]).to.include({ epoch });

@@ -13,7 +13,7 @@ describe('the cluster configuration', () => {
       expect(cluster.settle()).to.equal(undefined);
       for (let revision = 1; revision <= 2 * monitors; revision++) {
         const [text, beganMs] = [`text ${revision}`, cluster.world.now];
-        expect(cluster.configure(5 + (revision % monitors), text)).to.deep.equal({ kind: 'configured', revision });
+        expect(cluster.configure(5 + (revision % monitors), text)).to.deep.equal({ kind: 'stored', revision });
         expect(cluster.settle()).to.deep.equal({ revision, level: 1, text });
         expect(cluster.world.now - beganMs, 'virtual ms').to.be.below(200);
       }
@@ -42,7 +42,7 @@ describe('the cluster configuration', () => {
     cluster.configure(5, 'second');
     cluster.world.heal();
     expect(cluster.on(7)?.revision).to.equal(1);
-    expect(cluster.configure(7, 'stale').kind).not.to.equal('configured');
+    expect(cluster.configure(7, 'stale').kind).not.to.equal('stored');
     expect(cluster.settle()?.text).to.equal('second');
   });
 
@@ -57,7 +57,7 @@ describe('the cluster configuration', () => {
       const kinds = [...first, cluster.configure(6, 'a again', 2), cluster.configure(7, 'b again', 2)].map(
         ({ kind }) => kind,
       );
-      expect(kinds.filter((kind) => kind === 'configured').length, `${gapMs} ms: ${kinds.join()}`).to.be.at.most(1);
+      expect(kinds.filter((kind) => kind === 'stored').length, `${gapMs} ms: ${kinds.join()}`).to.be.at.most(1);
       expect(kinds.at(-1)).to.equal('revisionConflict');
       expect(cluster.settle()?.revision).to.equal(2);
     }
@@ -75,7 +75,7 @@ describe('the cluster configuration', () => {
       cluster.world.heal();
       cluster.world.run(3000);
       expect(cluster.settle()?.text).to.equal('first');
-      expect(cluster.configure(6, 'second')).to.deep.equal({ kind: 'configured', revision: 2 });
+      expect(cluster.configure(6, 'second')).to.deep.equal({ kind: 'stored', revision: 2 });
     });
   }
 
@@ -95,7 +95,7 @@ describe('the cluster configuration', () => {
       expect(cluster.settle()?.text, `effect ${step}`).to.be.oneOf([without, 'second']);
       results.add(cluster.outcomes.has('second') ? 'answered' : without);
       left = Number.POSITIVE_INFINITY;
-      expect(cluster.configure(7, 'third').kind, `effect ${step}`).to.equal('configured');
+      expect(cluster.configure(7, 'third').kind, `effect ${step}`).to.equal('stored');
     }
     expect([...results]).to.deep.equal(['first', 'second', 'answered']);
   });
@@ -126,7 +126,7 @@ describe('the cluster configuration', () => {
     expect(cluster.configure(5, 'removed').kind).to.equal('notMember');
     world.kill(5);
     world.kill(6);
-    expect(cluster.configure(8, 'second').kind).to.equal('configured');
+    expect(cluster.configure(8, 'second').kind).to.equal('stored');
     expect(cluster.settle()?.text).to.equal('second');
   });
 
@@ -139,7 +139,7 @@ describe('the cluster configuration', () => {
     expect(cluster.ask(7, { kind: 'reset' })).to.deep.equal({ kind: 'resetWaits', waitMs: 4000 });
     world.run(4000);
     expect(cluster.ask(7, { kind: 'reset' })).to.deep.include({ kind: 'membersSet', voters: [world.monitor(7)] });
-    expect(cluster.configure(7, 'second')).to.deep.equal({ kind: 'configured', revision: 2 });
+    expect(cluster.configure(7, 'second')).to.deep.equal({ kind: 'stored', revision: 2 });
     world.start(5);
     world.start(6);
     world.run(2000);
@@ -164,7 +164,7 @@ describe('the cluster configuration', () => {
         repair(world);
         world.run(100);
         accepted += cluster.settle()?.revision ?? 0;
-        expect(cluster.configure(5, 'last').kind).to.equal('configured');
+        expect(cluster.configure(5, 'last').kind).to.equal('stored');
         expect(cluster.settle()?.text).to.equal('last');
       });
       fc.assert(property, runs(3 / monitors));
