@@ -1,5 +1,6 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
+import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './failover/queue.js';
 import { isMember, votersOf, createKernel, kernel } from './kernel/index.js';
 import {
   extendClaim,
@@ -51,7 +52,6 @@ import type { Message } from './model/message.js';
 import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from './consensus/heartbeat.js';
 import { onInspected } from './detection/activity.js';
 import { evaluateMaster } from './detection/verdict.js';
-import { expireRequests, onForwardedResponse, onRequest, evaluateRequests } from './failover/request-checks.js';
 import type { DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
@@ -228,7 +228,7 @@ function enforceLease(state: State): void {
  */
 function decide(state: State): void {
   expireActions(state);
-  evaluateRequests(state);
+  serveRequests(state);
   answerDeferredVotes(state);
   drive(state);
 }

@@ -1,7 +1,7 @@
 // Tilt: recovery after this process or its machine was suspended.
 
+import { fire } from './failover/transitions.js';
 import { forgetSilence } from './state/detector.js';
-import { endRequests } from './failover/request-replies.js';
 import { holdsLease } from './lease/lease.js';
 import { majorityTripMs } from './members/pace.js';
 import { hasManyGroups } from './state/liveness-state.js';
@@ -18,12 +18,7 @@ export function maybeTilt(state: State, before: number): void {
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
   if (sleepsThrough(state, gapMs)) return;
   emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
-  // Another leader may have been elected during the suspension, and continuing with the old group state would undo its
-  // changes. If not, the next leader completes this one's task.
-  if (state.leadership.state !== 'idle') {
-    state.leadership = { state: 'idle' };
-    endRequests(state, { kind: 'paused' });
-  }
+  fire(state, { kind: 'suspended' });
   state.pace.suspendedAtMs = state.now - gapMs / 2;
   // The suspension says nothing about disk latency.
   state.pace.writingSinceMs += gapMs;

@@ -4,7 +4,7 @@ import { isLocalServer, serversOf, masterFence } from '../kernel/index.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf } from '../state/server-health.js';
-import type { State } from '../state/state.js';
+import { isUnderway, type State } from '../state/state.js';
 import { acknowledgementsOf } from './acknowledgements.js';
 
 /**
@@ -61,7 +61,9 @@ export function isCoveredBySync(state: State): boolean {
   return isDown && report?.isSyncAssured === true && acknowledgementsOf(state).guaranteed > 0;
 }
 
-/** Whether a pending failover request accepts the loss of writes. */
+/** Whether the failover in progress was requested, and accepts the loss of writes. */
 export function isLossAccepted({ requests }: State): boolean {
-  return [...requests.values()].some(({ change }) => change.kind === 'failover' && change.acceptLossBytes > 0);
+  return [...requests.values()]
+    .filter(isUnderway)
+    .some(({ change }) => change.kind === 'failover' && change.acceptLossBytes > 0);
 }

@@ -1,5 +1,6 @@
 // Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
 
+import { afterChange } from '../members/membership.js';
 import { serversOf } from '../kernel/index.js';
 import { acknowledgementsOf } from '../detection/acknowledgements.js';
 import { isReachable } from '../detection/successor.js';
@@ -11,9 +12,6 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import type { Underway, Update } from '../state/leadership.js';
 import { healthOf, masterHealth } from '../state/server-health.js';
 import type { PendingRequest, State } from '../state/state.js';
-
-/** How long a removal waits for the replicas before it is refused, with nothing changed. */
-const CATCH_UP_MS = 2000;
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
 export const REMOVAL_TIMEOUT_MS = 5000;
@@ -39,28 +37,17 @@ export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outc
   return { kind: 'tooFewAcknowledgers', acknowledgements, left };
 }
 
-/** Whether a removal is still waiting for the remaining replicas. Records the position that they must reach. */
-export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
-  if (removedServerOf(state, request) === null) return false;
-  const sinceMs = request.evaluateAfterMs ?? state.now;
-  request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
-  if (state.isOdown || state.now - sinceMs >= CATCH_UP_MS || whyNotCaughtUp(state, request) === null) return false;
-  probeOften(state);
-  return true;
-}
-
-/** The refusal of a removal that would make commits wait, because the other replicas are behind; null otherwise. */
+/**
+ * The obstacle to a removal that would make commits wait, because the other replicas are behind; null otherwise. Records
+ * the position that they must reach.
+ */
 export function whyNotCaughtUp(state: State, request: PendingRequest): Outcome | null {
-  const server = removedServerOf(state, request);
-  return server === null ? null : shortfall(state, server, request.mark ?? null);
-}
-
-function removedServerOf(state: State, { change }: PendingRequest): ServerId | null {
-  if (change.kind !== 'remove') return null;
-  return leavingServer(
-    state,
-    serversOf(state).filter((server) => server !== change.server),
-  );
+  const { change, sinceMs } = request;
+  const server = change.kind === 'remove' ? leavingServer(state, afterChange(state, change).order) : null;
+  if (server === null) return null;
+  request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
+  probeOften(state);
+  return shortfall(state, server, request.mark);
 }
 
 /** Records the master's position, from its first report in which the leaving server acknowledges no more writes. */

@@ -16,9 +16,6 @@ import { isMasterFixed } from '../members/fixed-master.js';
 
 type Add = Extract<Change, { kind: 'add' }>;
 
-/** How long a request waits for a new member before it is refused. The link to it may not be up yet. */
-const NEW_MEMBER_TIMEOUT_MS = 5000;
-
 /** Why the request is invalid, or null. */
 export function invalidMemberChange(state: State, change: MemberChange): Outcome | null {
   const { voters, order, former } = membershipOf(state);
@@ -37,11 +34,6 @@ export function noopMemberChange(state: State, change: MemberChange): Outcome | 
   if (groupState === null || groupState.next !== null || member === null) return null;
   const isSettled = isSameMembership(membershipOf(state), afterChange(state, change));
   return isSettled ? { kind: 'memberSettled', change: change.kind, member } : null;
-}
-
-/** Whether to keep waiting for a new member to become ready. */
-export function isNewMemberAwaited(state: State, change: Change, sinceMs: number): boolean {
-  return change.kind === 'add' && state.now - sinceMs < NEW_MEMBER_TIMEOUT_MS && whyNotReady(state, change) !== null;
 }
 
 /** Why the membership change is currently impossible, or null. */

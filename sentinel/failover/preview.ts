@@ -13,7 +13,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { planReset } from './reset.js';
-import { absence, earlyAnswer } from './request-checks.js';
+import { absence, settled, busy, impossible, whyInvalid } from './request-checks.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -67,7 +67,8 @@ export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failov
 /** Has no side effects. */
 export function previewOf(state: State, change: PreviewedChange): Preview {
   if (change.kind === 'reset') return resetPreview(state);
-  const outcome = earlyAnswer(state, change);
+  const outcome =
+    whyInvalid(state, change, null) ?? busy(state, change) ?? settled(state, change) ?? impossible(state, change);
   if (outcome !== null) return { kind: 'answered', outcome };
   if (change.kind === 'force') {
     const former = state.record.groupState?.master ?? null;

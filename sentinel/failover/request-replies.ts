@@ -8,7 +8,7 @@ import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
-import { emit, type PendingRequest, type State } from '../state/state.js';
+import { emit, isUnderway, type State } from '../state/state.js';
 
 /** Allows a switchover several consensus rounds and time to catch up. */
 export function requestTimeoutMs(state: State): number {
@@ -23,11 +23,6 @@ export function answer(state: State, id: string, from: MonitorId | null, outcome
   state.requests.delete(id);
   if (from === null) emit(state, { kind: 'answer', id, outcome });
   else send(state, from, { kind: 'response', id, outcome });
-}
-
-/** Whether the request is being executed here, by the task that is in progress. */
-export function isUnderway(request: PendingRequest): boolean {
-  return request.to === null && request.evaluateAfterMs === null;
 }
 
 /** Answers all requests that are being executed here. */

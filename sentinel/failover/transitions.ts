@@ -46,22 +46,12 @@ import { probeNow } from '../detection/probe.js';
 
 export type LeadershipEvent =
   | { readonly kind: 'leaderNeeded'; readonly cause: Cause }
-  | { readonly kind: 'amendmentDue' }
-  | { readonly kind: 'cancelled' }
-  | { readonly kind: 'campaignDue' }
   | { readonly kind: 'requested'; readonly id: string }
-  | { readonly kind: 'elected' }
   | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
-  | { readonly kind: 'recorded' }
-  | { readonly kind: 'resendDue' }
   | { readonly kind: 'done'; readonly position: Position | null }
   | { readonly kind: 'failed'; readonly abortCause: AbortCause }
-  | { readonly kind: 'fenced' }
-  | { readonly kind: 'streaming' }
-  | { readonly kind: 'writable' }
-  | { readonly kind: 'caughtUp' }
-  | { readonly kind: 'timeout' }
-  | { readonly kind: 'deposed' };
+  | { readonly kind: 'amendmentDue' | 'cancelled' | 'campaignDue' | 'elected' | 'recorded' | 'resendDue' | 'fenced' }
+  | { readonly kind: 'streaming' | 'caughtUp' | 'writable' | 'timeout' | 'deposed' | 'suspended' };
 
 export interface Transition {
   readonly from: LeadershipState;
@@ -200,6 +190,9 @@ export const TRANSITIONS: readonly Transition[] = [
       act: abandonTask,
     }),
   ),
+  ...(['looking', 'campaigning', 'leading', ...UNCOMMITTED, 'activating'] as const).map((from) =>
+    row(from, 'suspended', ['idle'], { why: 'this monitor was suspended, and another may have led', act: resign }),
+  ),
 ];
 
 /** Takes the transition for an event. An event without a transition in the current state is ignored. */
@@ -223,7 +216,7 @@ type TaskIn = Record<'confirming' | 'fencing', Failover> &
 type In<S extends LeadershipState> = S extends Underway['state']
   ? Underway<S extends keyof TaskIn ? TaskIn[S] : Task>
   : Extract<Leadership, { readonly state: S }>;
-type On<K extends LeadershipEvent['kind']> = Extract<LeadershipEvent, { readonly kind: K }>;
+type On<K extends LeadershipEvent['kind']> = LeadershipEvent & { readonly kind: K };
 
 function row<S extends LeadershipState, K extends LeadershipEvent['kind']>(
   from: S,
@@ -248,6 +241,12 @@ function startLooking(state: State, _leadership: Leadership, event: On<'leaderNe
 
 function becomeIdle(state: State): Idle {
   endRequests(state, { kind: 'otherLeader' });
+  return { state: 'idle' };
+}
+
+/** Continuing with the old group state could undo the changes of another leader. The next one completes the task. */
+function resign(state: State): Idle {
+  endRequests(state, { kind: 'paused' });
   return { state: 'idle' };
 }
 

@@ -73,7 +73,7 @@ export type Busy =
   | { readonly kind: 'changeEnding' }
   | { readonly kind: 'failoverUnderway' }
   | { readonly kind: 'otherRequest'; readonly change: Change }
-  /** A change that was found unfinished was executed in place of the request. */
+  /** The master was changed while the request waited, or an unfinished change was completed in its place. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
   /** The request is not based on the value in force, which has this revision. */

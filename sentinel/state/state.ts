@@ -95,6 +95,7 @@ export interface State extends KernelView {
   /** Vote requests that are deferred until a promise expires. */
   readonly deferredVoteRequests: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
+  /** In the order of their arrival. */
   readonly requests: Map<string, PendingRequest>;
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
@@ -173,6 +174,11 @@ export interface PendingRequest {
   evaluateAfterMs: number | null;
   /** For a removal from a synchronous group: the master's position, which the other replicas must reach first. */
   mark?: Position | null;
+}
+
+/** Whether the request is being executed here, by the task that is in progress. */
+export function isUnderway(request: PendingRequest): boolean {
+  return request.to === null && request.evaluateAfterMs === null;
 }
 
 /** What `show/lasting-events.ts` saw at its last check. */

@@ -115,7 +115,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   changeEnding: ['E_BUSY', () => 'another change is finishing; try again'],
   failoverUnderway: ['E_BUSY', () => 'a failover is in progress; try again when it completes'],
   otherRequest: ['E_BUSY', ({ change }) => `another request is in progress: ${changeText(change)}`],
-  otherChangeFinished: ['E_BUSY', () => 'an earlier change had to be completed first; try again'],
+  otherChangeFinished: ['E_BUSY', () => 'another change was completed first; check ts show server and try again'],
   otherLeader: ['E_BUSY', () => 'another monitor is now the leader; check ts show server and try again'],
   levelTooLow: ['E_CONFLICT', ({ level }) => `the feature level is ${level}, and cannot be lowered`],
   levelUnsupported: [

@@ -17,13 +17,13 @@ in \`sentinel/failover/transitions.ts\`. If a state has no row for an event, the
 - \`recording\` and \`committing\` wait until a majority of the monitors has the group state on disk. So if the leader dies at any
   point, the next one finds a record and continues from there.
 - \`deposed\` means that this monitor has promised a higher epoch, or can no longer vote, or was removed from the group.
-  It leads from every state with an epoch to \`idle\`. The diagram omits these transitions; the table lists them.
+  It leads from every state with an epoch to \`idle\`, and so does \`suspended\`. The diagram omits these transitions; the table lists them.
 `;
 
 const TABLE_HEAD = '\n| state | event | next state | reason |\n| --- | --- | --- | --- |';
 
 function diagram(): string {
-  const arrows = TRANSITIONS.filter(({ on }) => on !== 'deposed').flatMap(arrowsOf);
+  const arrows = TRANSITIONS.filter(({ on }) => on !== 'deposed' && on !== 'suspended').flatMap(arrowsOf);
   return ['```mermaid', 'stateDiagram-v2', '  [*] --> idle', ...arrows, '```'].join('\n');
 }
 

@@ -70,7 +70,6 @@ describe('an operator’s request', () => {
     ['another master while the master is down', masterDown, order(6, 5, 7), 'E_BUSY', 'try again after the failover'],
     ['a failover before the quorum agreed', masterDown, failover, 'E_BUSY', 'no quorum has declared it down yet'],
     ['a failover without a replica', noReplica, failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
-    ['an unfinished change of another monitor', resuming, order(7, 5, 6), 'E_BUSY', 'another change is finishing'],
   ];
   for (const [what, build, change, code, text] of rows) {
     it(`${what}: ${code}`, () => {
@@ -146,18 +145,46 @@ describe('an operator’s request', () => {
     expect(lab.answer()?.text).to.include('repair the network between the two, or use another monitor');
   });
 
-  it('that is still pending is refused as soon as a new master’s local monitor has the lease', () => {
+  it('that is still pending is refused as soon as the master has changed', () => {
     const lab = Lab.healthy({ self: 5 });
     lab
       .passHealthy(1200)
       .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
       .passHealthy(100);
-    const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(6) });
-    lab.learn(6, groupState);
     expect(lab.answer()).to.equal(undefined);
-    const version = { epoch: E(2), version: 3 };
-    lab.hear(6, heartbeatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
+    lab.learn(6, groupStateOf({ epoch: E(2), version: 3, master: S(6) }));
     expect(lab.answer()).to.include({ code: 'E_BUSY' });
+  });
+
+  it('waits five seconds for the change of another monitor, and is then refused', () => {
+    const lab = healthy().learn(6, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
+    const pass = (ms: number): void => {
+      for (let left = ms; left > 0; left -= 50)
+        lab
+          .pass(50)
+          .meet({ leads: E(1) })
+          .answerProbes();
+    };
+    lab.askOrder(7, 5, 6);
+    pass(4900);
+    expect(lab.answer()).to.equal(undefined);
+    pass(100);
+    expect(lab.answer()?.text).to.include('another change is finishing');
+  });
+
+  it('waits for the request before it, and starts when that has ended', () => {
+    const lab = healthy()
+      .ask(order(5, 7, 6), 'first')
+      .ask(order(5, 6, 7), 'second');
+    for (const n of [6, 7]) lab.hear(n, voteOf(lab.state.record.promised));
+    expect(lab.state.record.groupState?.order).to.deep.equal([5, 7, 6].map(S));
+    stored(lab);
+    lab.answerProbes().pass(10);
+    expect([lab.answer('first')?.isDone, lab.answer('second'), lab.leadership]).to.deep.equal([
+      true,
+      undefined,
+      'campaigning',
+    ]);
   });
 
   it('a response to an unknown request is ignored', () => {
@@ -203,12 +230,6 @@ describe('an operator’s request', () => {
     }
   });
 });
-
-/** Another monitor was working on a change a moment ago. */
-function resuming(): Lab {
-  const lab = healthy();
-  return lab.learn(6, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
-}
 
 function refusalOf(lab: Lab) {
   return voteOf(lab.state.record.promised, { isGranted: false, refusal: { kind: 'busy' } });

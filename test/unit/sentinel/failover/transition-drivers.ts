@@ -40,11 +40,9 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'confirming on fenced': () =>
     after(inConfirming(), (lab) => lab.hear(5, heartbeatUnderPlan(lab, { masterFence: 'own' }))),
   'confirming on timeout': () => inFencing(),
-  'confirming on deposed': () => after(inConfirming(), depose),
   'fencing on done': () => after(inFencing(), (lab) => ended(lab, 'powerOff', 5)),
   'fencing on failed': () => after(inFencing(), (lab) => failed(lab, 'powerOff', 5)),
   'fencing on requested': () => after(inFencing(), (lab) => lab.ask({ kind: 'force', server: S(6) })),
-  'fencing on deposed': () => after(inFencing(), depose),
   'preparing on streaming': () => inSwitchover('holding'),
   'preparing on timeout': () => after(inSwitchover('preparing'), (lab) => lab.pass(500)),
   'preparing on failed': () => after(inSwitchover('preparing'), reportMasterDown),
@@ -68,18 +66,23 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'committing on recorded': () => inActivating(),
   'activating on writable': () => inSwitchover('leading'),
   'activating on timeout': () => after(inActivating(), (lab) => lab.passHealthy(1050)),
-  'activating on deposed': () => after(inActivating(), depose),
-  'reverting on deposed': () => after(inRollback(), depose),
-  'campaigning on deposed': () => after(inSwitchover('campaigning'), depose),
-  'leading on deposed': () => after(inSwitchover('leading'), depose),
-  'recording on deposed': () => after(inSwitchover('recording'), depose),
-  'preparing on deposed': () => after(inSwitchover('preparing'), depose),
-  'holding on deposed': () => after(inSwitchover('holding'), depose),
-  'synchronizing on deposed': () => after(inSwitchover('synchronizing'), depose),
-  'demoting on deposed': () => after(inSwitchover('demoting'), depose),
-  'promoting on deposed': () => after(inSwitchover('promoting'), depose),
-  'committing on deposed': () => after(inSwitchover('committing'), depose),
+  ...fromEveryState('deposed', depose),
+  ...fromEveryState('suspended', (lab) => lab.feed({ kind: 'drained', isDrained: false }, 5000)),
 };
+
+function fromEveryState(event: string, act: (lab: Lab) => void): Record<string, () => Lab> {
+  const early = ['campaigning', 'leading', 'recording', 'preparing', 'holding'] as const;
+  const late = ['synchronizing', 'demoting', 'promoting', 'committing'] as const;
+  const entries = Object.entries({
+    ...Object.fromEntries([...early, ...late].map((state) => [state, () => inSwitchover(state)])),
+    looking: () => after(Lab.healthy({ self: 7 }), losing),
+    confirming: inConfirming,
+    fencing: inFencing,
+    reverting: inRollback,
+    activating: inActivating,
+  });
+  return Object.fromEntries(entries.map(([state, enter]) => [`${state} on ${event}`, () => after(enter(), act)]));
+}
 
 function after(lab: Lab, act: (lab: Lab) => void): Lab {
   act(lab);
