@@ -1,5 +1,6 @@
 // Announces a new master to clients (ADR 0014).
 
+import { isDue } from './state/timers.js';
 import { serversOf } from './kernel/index.js';
 import { ANNOUNCE_TIMEOUT_MS, isMasterWritable } from './fencing/master-writable.js';
 import { statusOf } from './show/status.js';
@@ -10,7 +11,7 @@ export function maybeAnnounceMaster(state: State): void {
   const { unreportedSwitch } = state;
   const master = state.record.groupState?.master;
   if (unreportedSwitch === null || master === undefined) return;
-  const isOverdue = state.now - unreportedSwitch.sinceMs >= ANNOUNCE_TIMEOUT_MS;
+  const isOverdue = isDue(state, 'announcement', unreportedSwitch.sinceMs + ANNOUNCE_TIMEOUT_MS);
   if (!isOverdue && !isMasterWritable(state) && !isTableOk(state)) return;
   state.unreportedSwitch = null;
   if (unreportedSwitch.from === master) return;

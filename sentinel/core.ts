@@ -80,6 +80,7 @@ export function create(config: CoreConfig, start: Start): State {
     ...createKernel(config, start),
     config,
     periods: periodsOf(config),
+    timers: new Map(),
     groupStateSinceMs: start.now,
     unixOffsetMs: config.unixOffsetMs,
     liveness,
@@ -141,8 +142,7 @@ export function step(state: State, inputs: Input | readonly Input[], now: number
     onInput(state, input);
     const next = all[index + 1];
     if (next !== undefined && canShareStep(next)) continue;
-    if (!isNews && isUndisturbed(state)) probeDue(state);
-    else advance(state);
+    advance(state, isNews);
     isNews = false;
   }
 }
@@ -150,8 +150,7 @@ export function step(state: State, inputs: Input | readonly Input[], now: number
 /** Advances time. Must be called no later than `deadline(state)`. */
 export function tick(state: State, now: number): void {
   passTime(state, now);
-  if (isUndisturbed(state)) probeDue(state);
-  else advance(state);
+  advance(state, false);
 }
 
 /** Applies a renewal of this monitor's lease, without a step. It may have effects. */
@@ -185,9 +184,11 @@ function passTime(state: State, now: number): void {
 /**
  * Does everything that is due after an input or a tick. Each phase reads what the earlier ones concluded, so a single
  * step can go from a failed probe to a vote request. Effects start in the order in which they are emitted, so this is
- * also the order in which the outside world sees them.
+ * also the order in which the outside world sees them. A sleeping group only probes, unless it is disturbed.
  */
-function advance(state: State): void {
+function advance(state: State, isNews: boolean): void {
+  state.timers.clear();
+  if (!isNews && isUndisturbed(state)) return probeDue(state);
   maintain(state);
   detectFailures(state);
   // Before deciding: a monitor cannot vote against its own master until it has fenced it and released the lease.

@@ -1,6 +1,7 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
+import { startTimer } from './state/timers.js';
 import { isEnough, localServer, kernel } from './kernel/index.js';
 import { enrol } from './members/liveness.js';
 import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
@@ -39,7 +40,7 @@ export function maybeAdoptLongerLease(state: State): void {
     voter === config.self || (leaseLength.grantedMs.get(voter) ?? 0) >= lengthMs;
   const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
   const isIdle = lease.heldUntilMs <= now && (fence.state === 'fenced' || localServer(state) === null);
-  if (!isHeld && !isIdle) return;
+  if (!isHeld && !isIdle) return startTimer(state, 'longerLease');
   leaseLength.shorter = null;
   setPeriods(state);
 }

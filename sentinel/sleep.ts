@@ -1,28 +1,24 @@
 // Puts a group to sleep while nothing changes. It then sends no heartbeats of its own, and takes a full step only when
 // an input, a link or a timeout gives it a reason. No promise depends on whether a group sleeps.
 
+import { spacedMs, idleMs } from './members/pace.js';
+import { startTimer, isDue, firstExpiry } from './state/timers.js';
 import { localMaster, isMember, localMonitorOf, localServer, serversOf, votersOf } from './kernel/index.js';
 import { summaryOf } from './consensus/heartbeat.js';
-import { acknowledgementsOf } from './detection/acknowledgements.js';
 import { isIdle, isHealthy, patienceMs } from './detection/probe.js';
-import { isVirtualAddressSettled, virtualAddressNotes } from './fencing/virtual-address.js';
 import { requestedLengthMs } from './lease/lease-length.js';
 import { holdsLease } from './lease/lease.js';
 import { hasQuorum, isLive, livenessMs, whyCannotPromise } from './members/members.js';
-import { disarmStep } from './lease/disarm.js';
 import { promiseMs } from './model/config.js';
 import { isAdjusted } from './fencing/guard.js';
 import { compareGroupStates, isAtRest, type GroupState } from './model/group-state.js';
 import type { MonitorId } from './model/ids.js';
 import type { Input } from './model/input.js';
 import type { ServerReport } from './model/report.js';
-import { missingMs, type ServerHealth } from './state/detector.js';
-import { localUnfenceFailure } from './state/failures.js';
-import { linkTo, spacingMs } from './state/liveness-state.js';
-import { pauseLeftMs } from './state/pause.js';
+import { isMissing, type ServerHealth } from './state/detector.js';
+import { linkTo } from './state/liveness-state.js';
 import { healthOf } from './state/server-health.js';
 import type { Peer, State } from './state/state.js';
-import { soleVoterStep } from './members/fixed-master.js';
 
 /**
  * Moves the group between awake, quiet and asleep. It sleeps only when every voter that is present is quiet too, and
@@ -39,11 +35,15 @@ export function reconcileSleep(state: State): void {
   }
   if (sleep.phase === 'asleep') {
     sleep.present = [...state.peers].flatMap(([monitor, peer]) => (isLive(state, peer) ? monitor : []));
-    sleep.untilMs = state.now + timeoutMs(state);
-  } else if (wasAsleep) {
-    sleep.roundAtMs = state.now;
-    state.isHeartbeatDue = true;
+    sleep.untilMs = firstExpiry(state, 'background') ?? Number.POSITIVE_INFINITY;
+    return;
   }
+  const { leadership, periods, now } = state;
+  const isActive = 'task' in leadership || leadership.state === 'campaigning';
+  startTimer(state, 'tick', now + (isActive ? periods.tickMs : spacedMs(state, periods.tickMs)) + idleMs(state) / 2);
+  if (!wasAsleep) return;
+  sleep.roundAtMs = now;
+  state.isHeartbeatDue = true;
 }
 
 /** Whether the input tells a sleeping group nothing new. Call it before the input is applied. */
@@ -60,16 +60,16 @@ export function isRoutine(state: State, input: Input): boolean {
 
 /** Whether a sleeping group can skip the full step, because time and the links have changed nothing. */
 export function isUndisturbed(state: State): boolean {
-  const { sleep, lease, promises, now } = state;
-  if (sleep.phase !== 'asleep' || state.isHeartbeatDue || now >= sleep.untilMs) return false;
+  const { sleep, lease, promises } = state;
+  if (sleep.phase !== 'asleep' || state.isHeartbeatDue || isDue(state, 'sleep', sleep.untilMs)) return false;
   for (const [monitor, peer] of state.peers) {
     if (isLive(state, peer) !== sleep.present.includes(monitor)) return false;
     if (isMember(state, monitor) && !isHeardOnLinkAlone(state, monitor, peer)) return false;
   }
   for (const health of state.serverHealth.values()) if (isOverdue(state, health)) return false;
-  if (whyCannotPromise(state) !== null || (promises.given?.isRenewed === true && now >= promises.given.untilMs))
-    return false;
-  return lease.request === null || isLeaseSteady(state);
+  const { isRenewed = false, localMonitor, untilMs = 0 } = promises.given ?? {};
+  if (isRenewed && localMonitor !== state.config.self && isDue(state, 'promise', untilMs)) return false;
+  return whyCannotPromise(state) === null && (lease.request === null || isLeaseSteady(state));
 }
 
 /** Only the position may have advanced. Ancestors, details and memory in use are not compared: they decide nothing. */
@@ -82,11 +82,12 @@ function isSameReport(before: ServerReport | null, report: ServerReport): boolea
 
 /** Whether nothing is in progress, and the master works. Replicas and monitors may be down. */
 function isQuiet(state: State): boolean {
-  const { record, promises, now } = state;
+  const { record } = state;
   const { groupState } = record;
-  if (groupState === null || !isIdle(state) || !isAtRest(groupState) || hasOpenWork(state)) return false;
+  if (groupState === null || !isIdle(state) || !isAtRest(groupState) || firstExpiry(state, 'work') !== null)
+    return false;
   if (record.promised !== groupState.epoch || state.durable.groupState !== groupState) return false;
-  if (now < promises.owedUntilMs || now < state.standDownUntilMs || whyCannotPromise(state) !== null) return false;
+  if (whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>
     health.process === null &&
     !health.isDropped &&
@@ -95,25 +96,12 @@ function isQuiet(state: State): boolean {
   return isMember(state, state.config.self) && hasQuorum(state) && isGuardSteady(state, groupState);
 }
 
-function hasOpenWork(state: State): boolean {
-  const { joining, deferredVoteRequests, asked, divergences, lasting, config } = state;
-  const { required, guaranteed } = acknowledgementsOf(state);
-  return (
-    joining.size + deferredVoteRequests.size + asked.open.size + divergences.size > 0 ||
-    (state.reset ?? state.leaseLength.shorter ?? lasting.refusal) !== null ||
-    (soleVoterStep(state) ?? disarmStep(state)) !== null ||
-    required !== guaranteed ||
-    required !== (config.acknowledgements ?? required) ||
-    !isVirtualAddressSettled(state)
-  );
-}
-
 function isGone({ isDown, evidence, unansweredSinceMs }: ServerHealth): boolean {
   return isDown && unansweredSinceMs !== null && (evidence === 'refused' || evidence === 'silent');
 }
 
 function isOverdue(state: State, health: ServerHealth): boolean {
-  return !health.isDown && missingMs(health, state.now) > patienceMs(state);
+  return !health.isDown && isMissing(health, state, patienceMs(state));
 }
 
 /** Whether the local server is fenced or unfenced as it should be, under a lease that the links renew. */
@@ -153,23 +141,4 @@ function isAgreed(state: State): boolean {
 function isHeardOnLinkAlone(state: State, monitor: MonitorId, peer: Peer): boolean {
   if (isLive(state, peer)) return peer.standing?.end === null;
   return state.now - linkTo(state.liveness, monitor).heardAtMs >= livenessMs(state, peer) || !peer.isLinked;
-}
-
-/** The minimum interval between the full steps of a group that only waits for a long timeout. */
-const CHECK_MS = 1000;
-
-/** How long a sleeping group needs no full step. */
-function timeoutMs(state: State): number {
-  const { tenure, lasting, peers, record } = state;
-  const leftMs = pauseLeftMs(state);
-  const isWaiting =
-    !tenure.hasProvenStable ||
-    tenure.crashes !== null ||
-    lasting.isPaused ||
-    leftMs > 0 ||
-    localUnfenceFailure(state) !== null ||
-    virtualAddressNotes(state).length > 0 ||
-    (record.groupState?.former.length !== 0 && votersOf(state).some((voter) => peers.get(voter)?.isLinked === false));
-  const checkMs = isWaiting ? Math.max(CHECK_MS, spacingMs(state.liveness)) : Number.POSITIVE_INFINITY;
-  return leftMs > 0 ? Math.min(checkMs, leftMs) : checkMs;
 }

@@ -1,5 +1,6 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
+import { startTimer, isDue } from '../state/timers.js';
 import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { leasableMaster } from '../detection/busy-master.js';
@@ -55,8 +56,9 @@ const JITTER_MS = 40;
 export function causeToLead(state: State): Cause | null {
   if (isStandingDown(state) || isBackingOff(state)) return null;
   const cause = causeToCampaign(state);
-  if (cause === null || isElectionOpen(state) || !canLead(state) || leaseForbids(state, state.config.self) !== null)
-    return null;
+  if (cause === null) return null;
+  startTimer(state, 'election');
+  if (isElectionOpen(state) || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
   return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
 }
 
@@ -74,7 +76,7 @@ export function mayVote(state: State, voter: MonitorId): boolean {
 /** Whether this monitor defers to another. A failover does not wait for a leader that has already finished. */
 function isStandingDown(state: State): boolean {
   const { groupState, promised } = state.record;
-  if (state.now >= state.standDownUntilMs) return false;
+  if (isDue(state, 'standDown', state.standDownUntilMs)) return false;
   return groupState === null || !isAtRest(groupState) || promised > groupState.epoch || masterLostAtMs(state) === null;
 }
 
@@ -192,13 +194,15 @@ export function isCampaignDue(state: State, leadership: Looking): boolean {
   }
   if (leadership.campaignAtMs === null && isPartitionHealing(state, leadership)) return false;
   leadership.campaignAtMs ??= state.now + waitMs(state, leadership.cause);
-  const lateMs = state.now - leadership.campaignAtMs;
+  const { campaignAtMs } = leadership;
   // The first candidate may not have got to this group yet.
   const isFirst = (): boolean => placeInLine(state, leadership.cause) <= 0;
-  if (lateMs < 0 || (lateMs < backPressureMs(state) && !isFirst())) return false;
+  if (!isDue(state, 'election', campaignAtMs)) return false;
+  if (!isDue(state, 'election', campaignAtMs + backPressureMs(state)) && !isFirst()) return false;
   if (leadership.isAdmitted === true) return true;
   if (isCrowded(state, leadership.cause, isFirst)) {
     leadership.campaignAtMs = state.now + roll(state.random, 2 * spacedMs(state, JITTER_MS) + idleMs(state));
+    startTimer(state, 'election', leadership.campaignAtMs);
     return false;
   }
   if (idleMs(state) === 0 || state.now - leadership.sinceMs < state.periods.reportMs) return true;

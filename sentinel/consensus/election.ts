@@ -1,5 +1,6 @@
 // When to grant a vote that the kernel allows, and when to give up an election. README.md lists the voting rules.
 
+import { startTimer } from '../state/timers.js';
 import { invariant } from '../model/invariant.js';
 import {
   electorates,
@@ -66,6 +67,7 @@ export function onVoteRequest(state: State, from: MonitorId, request: VoteReques
 export function answerDeferredVotes(state: State): void {
   for (const [from, request] of state.deferredVoteRequests) {
     const refusal = whyNot(state, from, request);
+    startTimer(state, 'election');
     if (isPromiseExpiring(state, refusal)) continue;
     state.deferredVoteRequests.delete(from);
     if (isPresent(state, from)) decideVote(state, from, { epoch: request.epoch, refusal });

@@ -1,5 +1,6 @@
 // Sends and receives heartbeats, which carry a monitor's view of the servers and its lease request.
 
+import { startTimer, isDue } from '../state/timers.js';
 import {
   abstainsUntilMs,
   localMaster,
@@ -33,18 +34,18 @@ import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';
 /** Whether something has changed, or the group is awake and its interval has passed. */
 export function isHeartbeatDue(state: State): boolean {
   const { lease, sleep, periods } = state;
-  if (state.now >= newsDueAtMs(state)) return true;
-  const lateMs = state.now - state.nextHeartbeatAtMs + periods.slackMs;
-  if (state.isHeartbeatDue || sleep.phase === 'asleep' || lateMs < 0) return state.isHeartbeatDue;
+  if (state.isHeartbeatDue || isDue(state, 'heartbeat', newsDueAtMs(state))) return true;
+  if (sleep.phase === 'asleep' || !isDue(state, 'heartbeat', state.nextHeartbeatAtMs, periods.slackMs)) return false;
   const isAsking = lease.request !== null && lease.grants.size < liveVoters(state).length - 1;
-  return isAsking || 'task' in state.leadership || lateMs >= backPressureMs(state);
+  if (isAsking || 'task' in state.leadership) return true;
+  return isDue(state, 'heartbeat', state.nextHeartbeatAtMs + backPressureMs(state), periods.slackMs);
 }
 
 /** It grows with the backlog, but stays well below the timeouts that such news extends. */
 const NEWS_DELAY_MS = { min: 40, max: 150 };
 
 /** When waiting news gets a heartbeat of its own. Each costs a step on every peer, and so delays a change of master. */
-export function newsDueAtMs({ newsSinceMs, isOdown, record, unreportedSwitch, liveness }: State): number {
+function newsDueAtMs({ newsSinceMs, isOdown, record, unreportedSwitch, liveness }: State): number {
   if (newsSinceMs === null) return Number.POSITIVE_INFINITY;
   const isMasterChanging = isOdown || (record.groupState?.target ?? unreportedSwitch) !== null;
   const { min, max } = NEWS_DELAY_MS;
@@ -61,6 +62,7 @@ export function sendHeartbeat(state: State): void {
   state.isHeartbeatDue = false;
   state.newsSinceMs = null;
   state.nextHeartbeatAtMs = state.now + (isLeading ? busyMs : periods.heartbeatMs);
+  if (sleep.phase !== 'asleep') startTimer(state, 'heartbeat', state.nextHeartbeatAtMs);
   const beat = { ...contentOf(state), seq, lease, ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
   for (const [to, peer] of state.peers) {
     if (peer.isLinked) send(state, to, { ...beat, withdrawals: linkTo(state.liveness, to).withdrawals });

@@ -1,5 +1,6 @@
 // Prevents a monitor from voting while its persistent state is missing, stale or unwritable, and recovers from that.
 
+import { isDue } from '../state/timers.js';
 import { isMember, kernel, type PeerReport } from '../kernel/index.js';
 import { isImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
@@ -22,7 +23,7 @@ export function maybeRecoverState(state: State): void {
   }
   // A candidate that received this monitor's vote just before the state was lost may still be campaigning.
   const hasEpochs = [state.record, ...reports.values()].some(({ promised }) => promised > 0);
-  if (!hasEpochs || state.now - state.startedAtMs >= electionMs(state)) kernel.recover(state, reports);
+  if (!hasEpochs || isDue(state, 'abstention', state.startedAtMs + electionMs(state))) kernel.recover(state, reports);
 }
 
 /**

@@ -1,9 +1,10 @@
 // Applies the heartbeats of the links to a group, and ends renewals whose conditions no longer hold.
 
+import { startTimer } from '../state/timers.js';
 import type { Heartbeat } from '../model/message.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import type { MonitorId } from '../model/ids.js';
-import { kernel, mayGrant } from '../kernel/index.js';
+import { kernel, mayGrant, freeAtMs } from '../kernel/index.js';
 import { isAbandoned, shouldAbandon } from '../detection/reach.js';
 import { mayRequest } from '../lease/lease.js';
 import { isLive } from '../members/members.js';
@@ -43,6 +44,8 @@ export function wantsLease(state: State): boolean {
 /** Ends the request, or the renewal of a promise, that this monitor would not make again. */
 export function reviewRenewals(state: State): void {
   const { lease, record, config } = state;
+  startTimer(state, 'abstention', state.promises.owedUntilMs);
+  startTimer(state, 'promise', freeAtMs(state));
   // A peer that was absent counts again only with a new heartbeat.
   for (const peer of state.peers.values()) if (!isLive(state, peer)) peer.standing = null;
   if (lease.request !== null && (lease.request.groupState !== record.groupState || !wantsLease(state)))

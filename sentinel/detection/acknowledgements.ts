@@ -1,6 +1,7 @@
 // Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
 // than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
 
+import { startTimer } from '../state/timers.js';
 import { localMaster, serversOf } from '../kernel/index.js';
 import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
@@ -31,6 +32,7 @@ export function acknowledgementsStep(state: State): Amendments | null {
   if (wanted === required && wanted === guaranteed) return null;
   const master = localMaster(state);
   if (master === null || !isAtRest(groupState) || healthOf(state, master).isDown) return null;
+  startTimer(state, 'amendment');
   if (wanted > required) return { proposed: numbers(wanted, guaranteed) };
   // Also while a raise is incomplete: some monitor may have a version that completes it, which must be superseded first.
   const lower = Math.min(wanted, guaranteed);

@@ -1,5 +1,6 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
+import { startTimer, isDue } from '../state/timers.js';
 import { isLocalServer, localMonitorOf, localMaster } from '../kernel/index.js';
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { maybeInspect, noteWork } from './activity.js';
@@ -16,6 +17,7 @@ import {
   missingMs,
   onProbed,
   suspicionMs,
+  isMissing,
   type ServerHealth,
   type HealthContext,
 } from '../state/detector.js';
@@ -98,7 +100,7 @@ export function probeDue(state: State): void {
   if (state.sleep.phase === 'asleep') maybeProbeRound(state);
   for (const server of watchedServers(state)) {
     const health = healthOf(state, server);
-    if (health.askedAtMs === null && isDue(state, health)) probe(state, health);
+    if (health.askedAtMs === null && isProbeDue(state, health)) probe(state, health);
   }
 }
 
@@ -140,16 +142,16 @@ function wantReport(state: State, health: ServerHealth): void {
  * Probes run slightly early to share a wake-up with other probes and the heartbeat. The exception is while a new master
  * is being unfenced, when back-to-back probes would slow its local monitor.
  */
-function isDue(state: State, health: ServerHealth): boolean {
+function isProbeDue(state: State, health: ServerHealth): boolean {
   if (state.sleep.phase === 'asleep' && !isProbedBetweenRounds(state, health)) return false;
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'activating';
-  if (isExact) return state.now >= health.nextProbeAtMs;
+  if (isExact) return isDue(state, 'probe', health.nextProbeAtMs);
   const canWait = !health.isReportWanted && (health.evidence === null || idleMs(state) > 0);
-  return state.now >= health.nextProbeAtMs - state.periods.slackMs + (canWait ? backPressureMs(state) : 0);
+  return isDue(state, 'probe', health.nextProbeAtMs + (canWait ? backPressureMs(state) : 0), state.periods.slackMs);
 }
 
 /** For a sleeping group. A local server that is down may return as a writable master, and must then be fenced at once. */
-export function isProbedBetweenRounds(state: State, health: ServerHealth): boolean {
+function isProbedBetweenRounds(state: State, health: ServerHealth): boolean {
   const { isReportWanted, isDown, server } = health;
   return isReportWanted || (isDown && isLocalServer(state, server)) || probesPerPeriod(state, health) > 1;
 }
@@ -163,10 +165,11 @@ const BATCH = { groups: 25, slots: 50, stride: 13 };
  */
 function maybeProbeRound(state: State): void {
   const { sleep, periods, now } = state;
-  if (now < sleep.roundAtMs - periods.slackMs) return;
+  if (!isDue(state, 'probe', sleep.roundAtMs, periods.slackMs)) return;
   const phase = ((Math.floor(sleep.slot / BATCH.groups) * BATCH.stride) % BATCH.slots) / BATCH.slots;
   const round = Math.floor((now + periods.slackMs) / periods.probeMs - phase);
   sleep.roundAtMs = (round + 1 + phase) * periods.probeMs;
+  startTimer(state, 'probe', sleep.roundAtMs);
   const rounds = Math.round(reportPeriodMs(state) / periods.probeMs);
   const interval = Math.floor((round + sleep.slot) / rounds);
   const isReportDue = interval !== sleep.reportInterval && !areReportsPostponed(state);
@@ -215,6 +218,8 @@ function probe(state: State, health: ServerHealth): void {
   health.askedAtMs = state.now;
   health.isReportWanted = false;
   const { server } = health;
+  const patientMs = state.sleep.phase === 'asleep' ? patienceMs(state) : suspicionMs(state.config);
+  if (health.unansweredSinceMs === null) startTimer(state, 'response', state.now + patientMs + 1);
   const fullSync = depth === 'report' ? fullSyncRuleOf(state, server) : null;
   emit(state, { kind: 'probe', server, depth, timeoutMs: timeoutMs(state, server), ...(fullSync && { fullSync }) });
 }
@@ -384,14 +389,14 @@ function healthContext(state: State, health: ServerHealth): HealthContext {
     lease: leaseOf(state, localMonitor),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server) + backlogMs,
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
-    orphanedMs: isMaster && groupState.isDisarmed !== true ? orphanedMs(state, localMonitor) : 0,
+    orphanedSinceMs: isMaster && groupState.isDisarmed !== true ? orphanedSinceMs(state, localMonitor) : null,
     hasLostData: hasLostData(state, health),
   };
 }
 
-function orphanedMs(state: State, localMonitor: MonitorId | null): number {
-  if (localMonitor === null || isHeard(state, localMonitor)) return 0;
-  return state.now - Math.max(missedAtMs(state, localMonitor), state.pace.suspendedAtMs);
+function orphanedSinceMs(state: State, localMonitor: MonitorId | null): number | null {
+  if (localMonitor === null || isHeard(state, localMonitor)) return null;
+  return Math.max(missedAtMs(state, localMonitor), state.pace.suspendedAtMs);
 }
 
 /**
@@ -418,8 +423,7 @@ function maybeReportHealth(state: State, health: ServerHealth): void {
 /** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */
 function maybeAlertPeers(state: State, health: ServerHealth): void {
   const lateMs = suspicionMs(state.config) + state.liveness.load.backlogMs;
-  if (health.hasAlertedPeers || missingMs(health, state.now) <= lateMs) return;
-  if (!isLocalServer(state, health.server)) return;
+  if (health.hasAlertedPeers || !isLocalServer(state, health.server) || !isMissing(health, state, lateMs)) return;
   health.hasAlertedPeers = true;
   sendAll(state, { kind: 'probeRequest', server: health.server });
 }

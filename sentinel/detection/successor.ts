@@ -1,5 +1,6 @@
 // Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
 
+import { isDue } from '../state/timers.js';
 import { isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -285,12 +286,11 @@ export function canServe(state: State, server: ServerId): boolean {
  * that has joined since then begins when it joins.
  */
 export function isSeenSince(state: State, sinceMs: number): boolean {
-  const overdueMs = state.now - positionWaitMs(state);
   const master = state.record.groupState?.master;
   return serversOf(state).every((server) => {
     const { isDown, reportedAtMs, watchedSinceMs } = healthOf(state, server);
     if (server === master || isDown || (reportedAtMs ?? -1) >= sinceMs) return true;
-    return Math.max(sinceMs, watchedSinceMs) <= overdueMs;
+    return isDue(state, 'election', Math.max(sinceMs, watchedSinceMs) + positionWaitMs(state));
   });
 }
 

@@ -1,5 +1,6 @@
 // Drives the leadership state machine: derives events from the current state, timeouts and action results.
 
+import { isDue } from '../state/timers.js';
 import { haveVotersChanged, isMember, serversOf, isCommitted, whyMuted } from '../kernel/index.js';
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
 import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
@@ -86,7 +87,7 @@ function whileCampaigning(state: State, leadership: Campaigning): LeadershipEven
   const result = tally(state, leadership);
   if (result === 'won') return { kind: 'elected' };
   if (result === 'lost') return { kind: 'notElected', refusals: refusedVotes(leadership) };
-  if (state.now - leadership.askedAtMs < electionMs(state)) return null;
+  if (!isDue(state, 'election', leadership.askedAtMs + electionMs(state))) return null;
   return isWinning(state, leadership)
     ? { kind: 'resendDue' }
     : { kind: 'notElected', refusals: refusedVotes(leadership) };
@@ -102,7 +103,7 @@ function whileUnderway(state: State, leadership: Underway): LeadershipEvent | nu
   if (isExecuting(leadership, 'switchover')) return whileSwitching(state, leadership);
   if (leadership.state !== 'confirming' || !isExecuting(leadership, 'failover')) return null;
   if (!needsFenceProof(state, leadership)) return { kind: 'fenced' };
-  return state.now >= confirmByMs(state, leadership) ? { kind: 'timeout' } : null;
+  return isDue(state, 'task', confirmByMs(state, leadership)) ? { kind: 'timeout' } : null;
 }
 
 function whileSwitching(state: State, leadership: SwitchingOver): LeadershipEvent | null {
@@ -110,7 +111,7 @@ function whileSwitching(state: State, leadership: SwitchingOver): LeadershipEven
   if (phase === 'preparing' || phase === 'synchronizing') return whileCatchingUp(state, leadership);
   if (phase !== 'promoting' || promoted === undefined) return null;
   if (isVirtualAddressFree(state)) return { kind: 'done', position: promoted.position };
-  return state.now >= catchUpByMs(state, leadership) ? { kind: 'timeout' } : null;
+  return isDue(state, 'task', catchUpByMs(state, leadership)) ? { kind: 'timeout' } : null;
 }
 
 function whileCatchingUp(state: State, leadership: SwitchingOver): LeadershipEvent | null {
@@ -119,7 +120,7 @@ function whileCatchingUp(state: State, leadership: SwitchingOver): LeadershipEve
   const { former, target } = marked.task;
   state.leadership = marked;
   // After a suspension the latest responses may be stale, so the timeout is checked first.
-  if (state.now >= catchUpByMs(state, marked)) return { kind: 'timeout' };
+  if (isDue(state, 'task', catchUpByMs(state, marked))) return { kind: 'timeout' };
   const hasReached = hasReachedMark(state, marked);
   if (hasReached && isPreparing && healthOf(state, target).report?.hasBacklog !== true) return { kind: 'streaming' };
   if (hasReached && !isPreparing) {
@@ -135,7 +136,7 @@ function whileCatchingUp(state: State, leadership: SwitchingOver): LeadershipEve
 
 function whileActivating(state: State, leadership: Underway): LeadershipEvent | null {
   if (isMasterWritable(state)) return { kind: 'writable' };
-  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS) return { kind: 'timeout' };
+  if (isDue(state, 'task', leadership.sinceMs + ANNOUNCE_TIMEOUT_MS)) return { kind: 'timeout' };
   // Probes would only slow down the local monitor while it unfences the master.
   const servers = serversOf(state).filter((server) => !healthOf(state, server).isDown);
   if (!isLocalMonitorUnfencing(state)) hurry(state, servers);
@@ -144,9 +145,10 @@ function whileActivating(state: State, leadership: Underway): LeadershipEvent | 
 
 function whileWriting(state: State, leadership: Underway, write: Write): LeadershipEvent | null {
   if (isCommitted(state)) return whileRecorded(state, leadership);
-  const isLate = state.now - leadership.sinceMs >= recordingMs(state, leadership) && !isBeingStored(state, write);
+  const isLate =
+    isDue(state, 'task', leadership.sinceMs + recordingMs(state, leadership)) && !isBeingStored(state, write);
   if (leadership.state === 'recording' && isLate) return { kind: 'timeout' };
-  return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'resendDue' } : null;
+  return isDue(state, 'task', write.sentAtMs + writeMs(state)) ? { kind: 'resendDue' } : null;
 }
 
 /** A removal stays pending until the remaining replicas have every write that the departing one acknowledged. */
@@ -156,7 +158,7 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
   state.leadership = marked;
   if (whyNotRemovable(state, marked) === null) return { kind: 'recorded' };
   const timeoutMs = Math.max(REMOVAL_TIMEOUT_MS, recordingMs(state, leadership));
-  return state.isOdown || state.now - leadership.sinceMs >= timeoutMs ? { kind: 'timeout' } : null;
+  return state.isOdown || isDue(state, 'task', leadership.sinceMs + timeoutMs) ? { kind: 'timeout' } : null;
 }
 
 /**

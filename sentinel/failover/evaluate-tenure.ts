@@ -1,5 +1,6 @@
 // Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
 
+import { hasLasted } from '../state/timers.js';
 import { localMaster, serversOf } from '../kernel/index.js';
 import { successors } from '../detection/successor.js';
 import { localVerdict, pastFailureOf } from '../detection/past-failures.js';
@@ -68,9 +69,9 @@ function noteHealth(state: State, master: ServerId): void {
   if (isHealthy) tenure.isCrashed = false;
   tenure.healthySinceMs = isHealthy ? (tenure.healthySinceMs ?? now) : null;
   tenure.replicatedSinceMs = isHealthy && isFollowedByAll(state, master) ? (tenure.replicatedSinceMs ?? now) : null;
-  const isStable = now - (tenure.healthySinceMs ?? now) >= STABLE_MS;
+  const isStable = hasLasted(state, 'stability', tenure.healthySinceMs, STABLE_MS);
   if (isStable) tenure.crashes = null;
-  if (isStable || now - (tenure.replicatedSinceMs ?? now) >= REPLICATED_MS) tenure.hasProvenStable = true;
+  tenure.hasProvenStable ||= isStable || hasLasted(state, 'stability', tenure.replicatedSinceMs, REPLICATED_MS);
 }
 
 function isFollowedByAll(state: State, master: ServerId): boolean {

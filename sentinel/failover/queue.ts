@@ -1,6 +1,7 @@
 // The queue of operator requests. A request is forwarded to the coordinator, and waits there until it can start. The
 // first one that nothing hinders starts, and the others wait for its end.
 
+import { isDue } from '../state/timers.js';
 import { whyNoQuorum, busy, settled, impossible, whyInvalid, absence } from './request-checks.js';
 import { leaseForbids, isMember, serversOf, isEnough, send } from '../kernel/index.js';
 import { admit } from '../members/connections.js';
@@ -45,7 +46,7 @@ function maybeForward(state: State, id: string, request: PendingRequest, to: Mon
 export function serveRequests(state: State): void {
   for (const [id, request] of state.requests) {
     const { change, from, sinceMs, evaluateAfterMs } = request;
-    if (evaluateAfterMs === null || state.now < evaluateAfterMs) continue;
+    if (evaluateAfterMs === null || !isDue(state, 'request', evaluateAfterMs)) continue;
     // The master's local monitor was unreachable when the request arrived. No other can be elected during its lease.
     const isSameMaster = change.kind !== 'reset' && state.tenureSinceMs <= sinceMs;
     if (isSameMaster && maybeForward(state, id, request, usableLocalMonitor(state))) continue;
@@ -55,7 +56,7 @@ export function serveRequests(state: State): void {
     const isJoining = obstacle?.kind === 'otherRequest' && JSON.stringify(obstacle.change) === JSON.stringify(change);
     if (obstacle === null || isJoining) request.evaluateAfterMs = null;
     if (obstacle === null) fire(state, { kind: 'requested', id });
-    else if (!isJoining && (!mayPass(state, obstacle) || state.now >= evaluateAfterMs + PATIENCE_MS))
+    else if (!isJoining && (!mayPass(state, obstacle) || isDue(state, 'request', evaluateAfterMs + PATIENCE_MS)))
       answer(state, id, from, obstacle);
   }
 }
@@ -122,7 +123,7 @@ export function expireRequests(state: State): void {
     request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestTimeoutMs(state));
     if (request.to !== null && state.peers.get(request.to)?.isLinked !== true) {
       answer(state, id, request.from, { kind: 'coordinatorLost', coordinator: request.to });
-    } else if (state.now >= request.deadlineMs) {
+    } else if (isDue(state, 'request', request.deadlineMs)) {
       answer(state, id, request.from, whyLate(state, request));
     }
   }

@@ -1,6 +1,7 @@
 // Delegates a leader's actions to each server's local monitor: every promotion, and the other actions for engines that
 // can only be controlled locally.
 
+import { startTimer, isDue } from '../state/timers.js';
 import { isLocalServer, localMonitorOf, send, kernel } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
@@ -31,6 +32,7 @@ export function delegateActions(state: State): void {
   if (state.effects.some((effect) => isDelegated(state, effect)))
     state.effects = state.effects.flatMap((effect) => (isDelegated(state, effect) ? ask(state, effect) : effect));
   maybeResendRequest(state);
+  for (const { untilMs } of state.asked.open.values()) startTimer(state, 'action', untilMs);
 }
 
 function isDelegated(state: State, effect: Effect): effect is DelegatedAction {
@@ -74,7 +76,7 @@ function maybeResendRequest(state: State): void {
   const { asked, now } = state;
   const { seq } = asked;
   const { repeat, localMonitor = null, epoch = null } = asked.open.get(seq) ?? {};
-  if (repeat === undefined || localMonitor === null || epoch === null || now < repeat.atMs) return;
+  if (repeat === undefined || localMonitor === null || epoch === null || !isDue(state, 'action', repeat.atMs)) return;
   const { action } = repeat;
   const isAwaited = epoch === leadsEpoch(state) && awaitedAction(state)?.action === action.kind;
   const [heard, withinMs] = [latestHeard(state, localMonitor), Math.floor(repeat.beginByMs - now)];

@@ -1,5 +1,6 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
+import { isDue } from '../state/timers.js';
 import {
   localMaster,
   serversOf,
@@ -35,7 +36,7 @@ import { healthOf } from '../state/server-health.js';
 /** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };
 
-export const GUARD_RETRY_MS = 50;
+const GUARD_RETRY_MS = 50;
 
 /** Retry interval after an unfence was denied for lack of permission. */
 const FORBIDDEN_MS = 2000;
@@ -151,9 +152,8 @@ function shouldWake(state: State, server: ServerId): boolean {
 
 /** The silence of a suspended server says nothing about it. */
 function maybeWake(state: State, server: ServerId): void {
-  const { guard, fence } = state;
-  if (state.now - fence.sinceMs < GUARD_RETRY_MS) return;
-  state.guard = withLastResort(guard, null);
+  if (isResting(state, GUARD_RETRY_MS)) return;
+  state.guard = withLastResort(state.guard, null);
   kernel.distrustFence(state, 'unknown', state.now);
   forgetSilence(healthOf(state, server), state.now);
   emit(state, { kind: 'wake', server });
@@ -199,9 +199,9 @@ function isRelinquished(state: State, server: ServerId): boolean {
 function maybeUnfence(state: State, server: ServerId): void {
   if (state.fence.state === 'unfenced') return maybeAdjust(state, server);
   if (state.fence.state === 'unfencing') return;
-  if (state.guard.obstacle?.isForbidden === true && state.now - state.fence.sinceMs < FORBIDDEN_MS) return;
+  if (state.guard.obstacle?.isForbidden === true && isResting(state, FORBIDDEN_MS)) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
-  if (isRepeated(state.tenure.unfenceFailures) && state.now - state.fence.sinceMs < GUARD_RETRY_MS) return;
+  if (isRepeated(state.tenure.unfenceFailures) && isResting(state, GUARD_RETRY_MS)) return;
   if (isDataInDoubt(state, server)) return;
   state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
   kernel.unfence(state, takeToken(state));
@@ -267,8 +267,8 @@ const KILL_RETRY_MS = 1000;
 
 /** A suspended server that has been replaced can never run again: it would acknowledge the writes in its queue. */
 function isKillDue(state: State, server: ServerId): boolean {
-  const { guard, fence, record, now } = state;
-  if (guard.process !== 'suspended' || now - fence.sinceMs < KILL_RETRY_MS) return false;
+  const { guard, record } = state;
+  if (guard.process !== 'suspended' || isResting(state, KILL_RETRY_MS)) return false;
   const isReplaced = record.groupState?.phase === 'stable' && record.groupState.master !== server;
   return isReplaced && lastResortFor(state, server) === 'kill';
 }
@@ -309,7 +309,7 @@ function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeo
  * recent.
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
-  if (state.now - state.fence.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
+  if (state.now - state.startedAtMs >= GUARD_RETRY_MS && isResting(state, GUARD_RETRY_MS)) return true;
   if (state.record.groupState === null) return isAcquiringLease(state) || isLeftAsFound(state, server);
   const health = healthOf(state, server);
   // A server that has been hung since this monitor started may wake up as an unfenced master, even after being
@@ -330,6 +330,11 @@ function isLeftAsFound(state: State, server: ServerId): boolean {
     const { isDown, report } = healthOf(state, each);
     return each === server || isDown || report?.role !== 'master';
   });
+}
+
+/** Whether the state of the fence has changed too recently for another attempt. */
+function isResting(state: State, ms: number): boolean {
+  return !isDue(state, 'fence', state.fence.sinceMs + ms);
 }
 
 /** Whether the server's process has exited: its port refuses connections. */

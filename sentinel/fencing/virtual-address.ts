@@ -1,5 +1,6 @@
 // Keeps the virtual addresses on the writable master's host, and on no other.
 
+import { startTimer, isDue } from '../state/timers.js';
 import { isLocalServer, localServer, localMaster } from '../kernel/index.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -21,9 +22,10 @@ export function reconcileVirtualAddress(state: State): void {
   if (!state.config.hasVirtualAddress) return;
   noteExpected(state);
   const { virtualAddress: address } = state;
+  if (address.state !== 'free' && address.state !== 'held') startTimer(state, 'virtualAddress');
   if (mayHold(state)) return maybeClaim(state);
   if (address.state === 'free' || address.state === 'releasing') return;
-  if (address.state === 'unknown' && (isLeftAlone(state) || state.now < address.retryAtMs)) return;
+  if (address.state === 'unknown' && (isLeftAlone(state) || !isDue(state, 'virtualAddress', address.retryAtMs))) return;
   if (!isRuleOn(state.config, 'release-address')) return;
   become(state, { state: 'releasing' });
   emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
@@ -33,11 +35,6 @@ export function reconcileVirtualAddress(state: State): void {
 export function extendClaim(state: State): void {
   const isCurrent = state.liveness.now < leaseEndMs(state);
   if (state.virtualAddress.state === 'held' && isCurrent && mayHold(state)) maybeClaim(state);
-}
-
-/** Whether no claim or release is pending. */
-export function isVirtualAddressSettled({ config, virtualAddress }: State): boolean {
-  return !config.hasVirtualAddress || virtualAddress.state === 'free' || virtualAddress.state === 'held';
 }
 
 /** Asks the shell to prepare, once, when the local server is about to become master. */
@@ -183,9 +180,8 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
   if (problem !== null) notes.push({ kind: 'virtualAddressProblem', host, reason: problem });
   if (doubt !== null && doubt !== problem && localServer(state) !== null)
     notes.push({ kind: 'virtualAddressWarning', host, reason: doubt });
-  if (incident !== null && state.now - incident.atMs < INCIDENT_MS) {
+  if (incident !== null && !isDue(state, 'memory', incident.atMs + INCIDENT_MS))
     notes.push({ kind: 'virtualAddressIncident', host, reason: incident.text });
-  }
   return notes;
 }
 

@@ -1,5 +1,6 @@
 // When to ask for a lease and when to grant one. The protocol itself is in kernel/lease.ts and kernel/promises.ts.
 
+import { isDue } from '../state/timers.js';
 import { isEnough, localMaster, canPromise, abstainsUntilMs, kernel } from '../kernel/index.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { LeaseLength } from '../model/config.js';
@@ -20,7 +21,7 @@ export function leaseInUse({ config, leaseLength }: State): LeaseLength {
 
 /** Whether a majority's promises will outlast the time needed to fence. */
 export function holdsLease(state: State): boolean {
-  return localMaster(state) !== null && state.now < leaseEndMs(state);
+  return localMaster(state) !== null && !isDue(state, 'lease', leaseEndMs(state));
 }
 
 /** The effective end of the lease: early enough to fence before the promises expire, allowing for scheduling delay. */
@@ -34,7 +35,7 @@ export function leaseEndMs(state: State): number {
  * not.
  */
 export function isAcquiringLease(state: State): boolean {
-  return state.now < acquireByMs(state);
+  return !isDue(state, 'lease', acquireByMs(state));
 }
 
 export function acquireByMs(state: State): number {

@@ -1,5 +1,7 @@
 // Decides which monitors to stay connected to and which servers to probe.
 
+import { spacingMs } from '../state/liveness-state.js';
+import { startTimer, isDue } from '../state/timers.js';
 import { isMember, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { emit, type Peer, type State } from '../state/state.js';
@@ -34,7 +36,7 @@ export function newPeer(): Peer {
 export function reconcileConnections(state: State): void {
   const { connections, record, joining } = state;
   for (const [joiner, untilMs] of joining) {
-    if (state.now < untilMs && !isMember(state, joiner)) continue;
+    if (!isMember(state, joiner) && !isDue(state, 'join', untilMs)) continue;
     joining.delete(joiner);
     connections.isStale = true;
   }
@@ -62,10 +64,13 @@ const CONTACT_INTERVAL_MS = 3000;
  */
 function maybeContactVoters(state: State): void {
   const { connections, record, now, peers, config } = state;
-  if (now - connections.contactedAtMs < CONTACT_INTERVAL_MS) return;
-  connections.contactedAtMs = now;
   if (record.groupState === null || record.groupState.former.length === 0 || !isMember(state, config.self)) return;
-  for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'contact', peer });
+  const absent = votersOf(state).filter((voter) => peers.get(voter)?.isLinked === false);
+  const intervalMs = Math.max(CONTACT_INTERVAL_MS, spacingMs(state.liveness));
+  if (absent.length === 0 || !isDue(state, 'contact', connections.contactedAtMs + intervalMs)) return;
+  connections.contactedAtMs = now;
+  startTimer(state, 'contact', now + intervalMs);
+  for (const peer of absent) emit(state, { kind: 'contact', peer });
 }
 
 /** A sole remaining voter accepts a link from an unknown monitor, which may have a newer group state. */

@@ -1,5 +1,6 @@
 // Queries about a group's members: who is present, and who is able to vote or to act on a server.
 
+import { isDue } from '../state/timers.js';
 import type { Heartbeat } from '../model/message.js';
 import {
   soleVoterOf,
@@ -64,7 +65,9 @@ export function canPromote(state: State, server: ServerId): boolean {
 
 /** Whether the peer is linked and was heard recently. */
 export function isLive(state: State, peer: Peer): boolean {
-  return peer.isLinked && peer.heardAtMs !== null && state.now - peer.heardAtMs < livenessMs(state, peer);
+  return (
+    peer.isLinked && peer.heardAtMs !== null && !isDue(state, 'presence', peer.heardAtMs + livenessMs(state, peer))
+  );
 }
 
 /** The latest heartbeat of another monitor, if that is present. */

@@ -1,5 +1,6 @@
 // Measures disk, network and scheduling latency, and derives timeouts and backoffs from it.
 
+import { isDue } from '../state/timers.js';
 import { electorates, isLocalServer, localMonitorOf, neededOf, localServer } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { liveVoters } from './members.js';
@@ -88,11 +89,10 @@ export function backOffAfterFailure(state: State, firstMs: number): void {
 
 /** The backoff was based on the latency at the time, and shrinks if disks or links get faster. */
 export function isBackoffOver(state: State): boolean {
-  const { now, pace } = state;
-  return (
-    now >= pace.backoffUntilMs ||
-    now - pace.failedAtMs >= MAX_BACKOFF_TIMEOUTS * leaderTimeoutMs(state) * backoffFactor(state)
-  );
+  const { backoffUntilMs, failedAtMs } = state.pace;
+  if (state.now >= backoffUntilMs) return true;
+  const maxMs = MAX_BACKOFF_TIMEOUTS * leaderTimeoutMs(state) * backoffFactor(state);
+  return isDue(state, 'backoff', Math.min(backoffUntilMs, failedAtMs + maxMs));
 }
 
 /** The initial backoff is at most this multiple of `leaderTimeoutMs`. */

@@ -90,13 +90,6 @@ export interface LeaseLength {
   readonly stopMs?: number;
 }
 
-/** The current time and settings. */
-export interface Moment {
-  readonly config: CoreConfig;
-  readonly periods: Periods;
-  readonly now: number;
-}
-
 export interface Periods {
   /** The probe interval for remote servers, and for all servers while the group sleeps. */
   readonly probeMs: number;

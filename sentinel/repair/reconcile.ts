@@ -1,5 +1,6 @@
 // Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
 
+import { isDue } from '../state/timers.js';
 import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import { isChangingMembers, type LeadershipState } from '../state/leadership.js';
@@ -109,7 +110,7 @@ function correct(state: State, server: ServerId, master: ServerId): void {
   if (enforcerOf(state, server, master) !== state.config.self || server === failedServer(state)) return;
   if (isRestoredByHand(state, server)) return;
   const correction = state.corrections.get(server) ?? beginCorrection(state, server);
-  if (state.now - correction.sinceMs < graceMs(state)) return;
+  if (!isDue(state, 'correction', correction.sinceMs + graceMs(state))) return;
   // The others may have promoted this server, or the one that it follows.
   if (mayBeOutdated(state) && !isConfirmed(state, correction.afterSeq)) return;
   if (correction.followSentAtMs !== null && state.now - correction.followSentAtMs < FOLLOW_RETRY_MS) return;

@@ -188,6 +188,7 @@ function withoutHost(state: State, host: string): State | null {
     ),
     localMonitors: { source: null, byServer: new Map(), own: null },
     effects: [],
+    timers: new Map(),
   };
 }
 

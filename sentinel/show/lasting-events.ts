@@ -1,12 +1,13 @@
 // Emits the events that no single input causes: writes remain refused, or a pause has expired.
 
+import { startTimer } from '../state/timers.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
 import { isUnfencing, writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
 
-/** The checks are too expensive to run on every step. */
+/** The check of the writes is too expensive to run on every step. */
 const CHECK_MS = 250;
 
 /** Every change of master refuses writes briefly. Only a refusal that lasts this long is an event. */
@@ -14,15 +15,15 @@ const LASTING_MS = 1000;
 
 export function reportLastingEvents(state: State): void {
   const { lasting, now } = state;
-  if (now - lasting.checkedAtMs < CHECK_MS) return;
-  lasting.checkedAtMs = now;
-  checkWrites(state);
   checkPause(state);
+  if (now - lasting.checkedAtMs >= CHECK_MS) checkWrites(state);
+  if (lasting.refusal !== null) startTimer(state, 'announcement');
 }
 
 function checkWrites(state: State): void {
   const { lasting, now, record } = state;
   const server = record.groupState?.master;
+  lasting.checkedAtMs = now;
   if (server === undefined) return;
   // A new master is an event of its own.
   if (lasting.refusal?.server !== server) lasting.refusal = null;

@@ -1,6 +1,7 @@
 // The failure detector: turns one monitor's probe results into evidence and an sdown verdict.
 
-import type { CoreConfig, Moment } from '../model/config.js';
+import { hasLasted, type Clock } from './timers.js';
+import type { CoreConfig, Periods } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import type { Fault, Position, ProbeResult, ProcessReport, ServerReport } from '../model/report.js';
@@ -136,6 +137,12 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
   };
 }
 
+/** The current time and settings. */
+interface Moment extends Clock {
+  readonly config: CoreConfig;
+  readonly periods: Periods;
+}
+
 /** What else the monitor knows when it evaluates a server. */
 export interface HealthContext {
   /** The monitor shares the host with the server: a refusal is proof. */
@@ -159,8 +166,8 @@ export interface HealthContext {
    * only while the server is fenced.
    */
   readonly firstLeaseMs: number;
-  /** For how long no monitor has heard the local monitor of this master, whose watchdog is armed; otherwise 0. */
-  readonly orphanedMs: number;
+  /** Since when no monitor has heard the local monitor of this master, whose watchdog is armed; otherwise null. */
+  readonly orphanedSinceMs: number | null;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
   /** Why the local monitor has abandoned this master; absent or null if it has not. */
@@ -248,30 +255,27 @@ interface Verdict {
 function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
   if (isProvenGone(health, from)) return { evidence: 'refused', isDown: true };
   if (health.refusals > 0) return refusalVerdict(health, from, at);
-  const unansweredMs = missingMs(health, at.now);
-  if (unansweredMs > at.config.downAfterMs + from.usualMs) return { evidence: 'silent', isDown: true };
+  const { downAfterMs, rebootAfterMs } = at.config;
+  if (isMissing(health, at, downAfterMs + from.usualMs)) return { evidence: 'silent', isDown: true };
   // Its watchdog has stopped such a master, and nothing lets it continue.
-  const isOrphaned = from.orphanedMs > at.config.downAfterMs + from.usualMs;
-  if (unansweredMs > suspicionMs(at.config) + from.usualMs) {
+  const isOrphaned = hasLasted(at, 'verdict', from.orphanedSinceMs, downAfterMs + from.usualMs);
+  if (isMissing(health, at, suspicionMs(at.config) + from.usualMs)) {
     // A master that was down only for lack of a lease is not lost because a response is late.
     return { evidence: 'silent', isDown: isOrphaned || (health.isDown && health.evidence !== 'fenced') };
   }
   const { abandonment = null } = from;
   if (abandonment !== null) return { evidence: abandonment, isDown: true };
-  if (health.loadingSinceMs !== null) {
-    return { evidence: 'loading', isDown: at.now - health.loadingSinceMs > at.config.rebootAfterMs };
-  }
+  if (health.loadingSinceMs !== null)
+    return { evidence: 'loading', isDown: hasLasted(at, 'verdict', health.loadingSinceMs, rebootAfterMs) };
   if (from.hasLostData) return { evidence: 'refused', isDown: true };
   if (health.fencedSinceMs !== null) {
     // The local monitor has had the lease and still has not unfenced the server, so the cause lies elsewhere.
     const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
-    const isLasting = at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs;
+    const isLasting = hasLasted(at, 'verdict', health.fencedSinceMs, downAfterMs + from.firstLeaseMs);
     return { evidence, isDown: isOrphaned || isLasting };
   }
-  if (health.mismatchSinceMs !== null) {
-    return { evidence: 'role-mismatch', isDown: at.now - health.mismatchSinceMs > at.config.downAfterMs };
-  }
-  return { evidence: null, isDown: false };
+  if (health.mismatchSinceMs === null) return { evidence: null, isDown: false };
+  return { evidence: 'role-mismatch', isDown: hasLasted(at, 'verdict', health.mismatchSinceMs, downAfterMs) };
 }
 
 /** The local monitor's report counts only until the server responds to this monitor again. */
@@ -282,13 +286,17 @@ function isProvenGone(health: ServerHealth, from: HealthContext): boolean {
 function refusalVerdict(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
   const lastedMs = at.now - (health.refusedSinceMs ?? at.now);
   const isProof = from.isLocalMonitor || (health.refusals >= 2 && lastedMs >= at.periods.refusalGapMs);
-  return { evidence: 'refused', isDown: isProof || missingMs(health, at.now) > at.config.downAfterMs + from.usualMs };
+  return { evidence: 'refused', isDown: isProof || isMissing(health, at, at.config.downAfterMs + from.usualMs) };
 }
 
 /** How long the server has been unresponsive. */
 export function missingMs(health: ServerHealth, now: number): number {
-  const since = health.unansweredSinceMs ?? health.askedAtMs;
-  return since === null ? 0 : now - since;
+  return now - (health.unansweredSinceMs ?? health.askedAtMs ?? now);
+}
+
+/** Whether the server has been unresponsive for more than `ms`. */
+export function isMissing(health: ServerHealth, clock: Clock, ms: number): boolean {
+  return hasLasted(clock, 'response', health.unansweredSinceMs ?? health.askedAtMs, ms);
 }
 
 /** The delay after which an unresponsive server is suspect, and peers are asked to probe it. */

@@ -1,5 +1,6 @@
 // Counts repeated failures of a master, and decides when they expire.
 
+import { isDue } from './timers.js';
 import type { ServerId } from '../model/ids.js';
 import type { Streak } from './tenure.js';
 import type { State } from './state.js';
@@ -37,9 +38,8 @@ export function recentLosses({ tenure, record }: State): readonly ServerId[] {
 }
 
 /** Why unfencing the local server is failing, or recently failed for a long time; otherwise null. */
-export function localUnfenceFailure({ lastingUnfenceFailure, now, tenure, guard }: State): string | null {
+export function localUnfenceFailure(state: State): string | null {
+  const { lastingUnfenceFailure: lasting, tenure, guard } = state;
   if (isRepeated(tenure.unfenceFailures) && guard.obstacle !== null) return guard.obstacle.reason;
-  return lastingUnfenceFailure !== null && now - lastingUnfenceFailure.atMs < UNFENCE_FAILURE_MEMORY_MS
-    ? lastingUnfenceFailure.reason
-    : null;
+  return lasting === null || isDue(state, 'memory', lasting.atMs + UNFENCE_FAILURE_MEMORY_MS) ? null : lasting.reason;
 }

@@ -1,5 +1,6 @@
 // Operator controls that restrict failover: pauses, manual rejoin and drained hosts.
 
+import { startTimer } from './timers.js';
 import { kernel } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
@@ -62,8 +63,9 @@ const SAVE_MS = 10_000;
 export function maybeSavePause(state: State): void {
   const overMs = pausedMs(state);
   const unsavedMs = overMs - (state.record.pausedMs ?? 0);
-  if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && pauseLeftMs(state) === 0))
-    kernel.saveAnnotations(state, { pausedMs: overMs });
+  const leftMs = pauseLeftMs(state);
+  if (unsavedMs >= SAVE_MS || (unsavedMs > 0 && leftMs === 0)) kernel.saveAnnotations(state, { pausedMs: overMs });
+  startTimer(state, 'pause', state.now + Math.min(leftMs, SAVE_MS - (overMs - (state.record.pausedMs ?? 0))));
 }
 
 /** Within this tolerance, all monitors show the planned end of a pause, and hence the same text. */

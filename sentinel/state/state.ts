@@ -1,5 +1,6 @@
 // A monitor's complete state for one group, and the primitives that emit effects.
 
+import type { Clock } from './timers.js';
 import { send, type KernelView, type StandingView } from '../kernel/index.js';
 import type { VirtualAddressHold } from './virtual-address-state.js';
 import type { RemoteActions } from './remote-action-state.js';
@@ -22,7 +23,7 @@ import type { Change } from '../model/request.js';
 import type { Version } from '../model/group-state.js';
 
 /** Plain data, so it can be copied and compared. The part that the kernel owns is read-only. */
-export interface State extends KernelView {
+export interface State extends KernelView, Clock {
   config: CoreConfig;
   periods: Periods;
   /** When this run started or, if later, received its first group state. */

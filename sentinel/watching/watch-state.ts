@@ -1,5 +1,6 @@
 // A monitor's state for a watched group.
 
+import type { Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -10,7 +11,7 @@ import { newGuard } from '../state/guard-state.js';
 import { viewOf } from '../state/server-health.js';
 
 /** Times are monotonic ms. */
-export interface Watch {
+export interface Watch extends Clock {
   readonly config: CoreConfig;
   readonly periods: Periods;
   /** Shared with the other groups, and only read. */

@@ -1,5 +1,6 @@
 // The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
 
+import { startTimer, isDue } from '../state/timers.js';
 import { periodsOf, type CoreConfig } from '../model/config.js';
 import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
@@ -19,6 +20,7 @@ export function createWatch(config: CoreConfig, now: number, liveness: Liveness)
     periods: periodsOf(config),
     liveness,
     now,
+    timers: new Map(),
     unixOffsetMs: config.unixOffsetMs,
     serverHealth: new Map(config.servers.map((server) => [server, newHealth(server, now)])),
     peers: new Map(others.map((peer) => [peer, { isLinked: false, heardAtMs: null, observation: null }])),
@@ -36,6 +38,9 @@ export function createWatch(config: CoreConfig, now: number, liveness: Liveness)
 /** Processes one input, or null if only time has passed, and returns the effects. */
 export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock): readonly WatchEffect[] {
   passTime(watch, clock);
+  watch.timers.clear();
+  // Half the tilt threshold, so that a slight delay does not trigger it.
+  startTimer(watch, 'tick', watch.now + watch.periods.tiltTriggerMs / 2);
   if (input !== null) onInput(watch, input);
   for (const health of watch.serverHealth.values()) evaluateServer(watch, health);
   if (watch.config.isActiveActive !== true) findMaster(watch);
@@ -55,15 +60,6 @@ export function leaveWatch({ peers }: Watch): readonly WatchEffect[] {
 
 /** The time on the monotonic clock, and Unix time minus that, in ms. */
 export type WatchClock = Pick<Watch, 'now' | 'unixOffsetMs'>;
-
-/** The latest moment for the next step. */
-export function watchDeadline({ now, periods, serverHealth }: Watch): number {
-  const probes = [...serverHealth.values()].flatMap(({ askedAtMs, nextProbeAtMs }) =>
-    askedAtMs === null ? nextProbeAtMs : [],
-  );
-  // Half the tilt threshold, so that a slight delay does not trigger it.
-  return Math.min(now + periods.tiltTriggerMs / 2, ...probes);
-}
 
 /** After a suspension, responses missed in the meantime do not count against the servers. */
 function passTime(watch: Watch, { now, unixOffsetMs }: WatchClock): void {
@@ -157,7 +153,7 @@ const HEALTH_CONTEXT = {
   lease: 'none',
   usualMs: 0,
   firstLeaseMs: 0,
-  orphanedMs: 0,
+  orphanedSinceMs: null,
   hasLostData: false,
 } as const;
 
@@ -191,7 +187,7 @@ function reportProblems(watch: Watch): void {
 }
 
 function maybeProbe(watch: Watch, health: ServerHealth): void {
-  if (health.askedAtMs !== null || watch.now < health.nextProbeAtMs) return;
+  if (health.askedAtMs !== null || !isDue(watch, 'probe', health.nextProbeAtMs)) return;
   health.askedAtMs = watch.now;
   const timeoutMs = Math.min(TIMEOUTS_MS.max, Math.max(TIMEOUTS_MS.min, watch.config.downAfterMs));
   watch.effects.push({ kind: 'probe', server: health.server, depth: 'report', timeoutMs });

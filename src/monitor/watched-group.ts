@@ -4,7 +4,7 @@ import {
   createWatch,
   leaveWatch,
   stepWatch,
-  watchDeadline,
+  deadline,
   watchSnapshot,
   type GroupSnapshot,
   type Input,
@@ -110,7 +110,7 @@ class WatchedGroup implements Group {
     const { timers, unixOffsetMs } = this.#options;
     const effects = stepWatch(this.#watch, input, { now: timers.nowMs(), unixOffsetMs: unixOffsetMs() });
     this.#cancelStep();
-    const waitMs = Math.max(0, watchDeadline(this.#watch) - timers.nowMs());
+    const waitMs = Math.max(0, deadline(this.#watch) - timers.nowMs());
     this.#cancelStep = timers.after(waitMs, () => this.#step(null));
     for (const effect of effects) this.#perform(effect);
   }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { deadline } from '../../../sentinel/state/timers.js';
 import { inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
 import type { Input, Message } from '../../../sentinel/index.js';
-import { deadline } from '../../../sentinel/deadline.js';
 import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { agreedMaster, isHealthy } from '../../../tools/simulator/model/group-health.js';

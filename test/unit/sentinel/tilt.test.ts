@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { deadline } from '../../../sentinel/state/timers.js';
 import { kernel } from '../../../sentinel/kernel/index.js';
 import { step, tick } from '../../../sentinel/core.js';
-import { deadline } from '../../../sentinel/deadline.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
 import { inFailover, inSwitchover, stored } from '../../kit/worlds/leadership-lab.js';

@@ -78,6 +78,7 @@ const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   'config',
   'periods',
   'localMonitors',
+  'timers',
   'connections',
   'pace',
   'liveness',

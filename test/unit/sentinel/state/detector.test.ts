@@ -21,7 +21,7 @@ const far: HealthContext = {
   lease: 'none',
   usualMs: 0,
   firstLeaseMs: 0,
-  orphanedMs: 0,
+  orphanedSinceMs: null,
   hasLostData: false,
 };
 const slowDisks: HealthContext = { ...far, firstLeaseMs: 3000 };
@@ -104,7 +104,7 @@ describe('detector', () => {
 
   it('reports changes, and only changes', () => {
     const health = newHealth(S(5), 0);
-    const moment = (now: number) => ({ config, periods: periodsOf(config), now });
+    const moment = (now: number) => ({ config, periods: periodsOf(config), timers: new Map(), now });
     expect(evaluateHealth(health, near, moment(0))).to.equal(false);
     onProbed(health, { kind: 'refused' }, 1);
     expect(evaluateHealth(health, near, moment(1))).to.equal(true);
@@ -120,7 +120,7 @@ describe('detector', () => {
     forgetSilence(health, 5000);
     expect(missingMs(health, 5000)).to.equal(0);
     expect(health.nextProbeAtMs).to.equal(5000);
-    evaluateHealth(health, far, { config, periods: periodsOf(config), now: 5050 });
+    evaluateHealth(health, far, { config, periods: periodsOf(config), timers: new Map(), now: 5050 });
     expect(health.evidence).to.equal(null);
   });
 
@@ -144,7 +144,7 @@ function watch(from: HealthContext, steps: string): ServerHealth {
     if (mark === '?') health.askedAtMs = now;
     const result = ANSWERS[answer ?? ''];
     if (result !== undefined) onProbed(health, result, now);
-    evaluateHealth(health, from, { config, periods: periodsOf(config), now });
+    evaluateHealth(health, from, { config, periods: periodsOf(config), timers: new Map(), now });
   }
   return health;
 }

@@ -4,9 +4,10 @@ import type { Input } from '../../../../sentinel/model/input.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
 import type { GroupSnapshot } from '../../../../sentinel/show/snapshot.js';
 import { createLiveness, linkTo } from '../../../../sentinel/state/liveness-state.js';
+import { deadline } from '../../../../sentinel/state/timers.js';
 import { watchSnapshot } from '../../../../sentinel/watching/watch-snapshot.js';
 import type { Watch, WatchEffect } from '../../../../sentinel/watching/watch-state.js';
-import { createWatch, leaveWatch, stepWatch, watchDeadline } from '../../../../sentinel/watching/watch.js';
+import { createWatch, leaveWatch, stepWatch } from '../../../../sentinel/watching/watch.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { smallGroup } from '../../../../sentinel/model/config.js';
 import { M, S } from '../../../kit/worlds/lab.js';
@@ -65,7 +66,7 @@ export class WatchingSite {
     const end = this.#now + ms;
     while (this.#now < end) {
       const awake = [...this.#watches].filter(([monitor]) => !this.paused.has(monitor));
-      this.#now = Math.min(end, ...awake.map(([, watch]) => Math.max(watchDeadline(watch), this.#now + 1)));
+      this.#now = Math.min(end, ...awake.map(([, watch]) => Math.max(deadline(watch), this.#now + 1)));
       // The heartbeats on the links.
       for (const [, { liveness }] of awake)
         for (const [peer] of awake) Object.assign(linkTo(liveness, peer), { heardAtMs: this.#now });
