@@ -16,7 +16,10 @@ const [BUSY, STARTUP_MS] = [0.04, 10_000];
  */
 const BUDGETS = { idle: 3_000_000, manyGroups: 500_000, busy: 67_584 };
 
-/** @returns a function to be called when the monitor has many groups */
+/** From this number of groups, a start is worth the memory of V8's optimizing compiler. */
+const MANY_GROUPS = 20;
+
+/** @returns a function to be called with the number of groups */
 export function tuneV8() {
   // The young generation keeps its initial size.
   v8.setFlagsFromString('--semi-space-growth-factor=1');
@@ -37,8 +40,8 @@ export function tuneV8() {
       : compileWhenBusy(['sparkplug', 'turbofan', ...(major >= 24 ? ['maglev'] : [])]);
   onceBusy(optimize);
   shareSocketShapes();
-  return () => {
-    if (hasMany) return;
+  return (groups) => {
+    if (hasMany || groups < MANY_GROUPS) return;
     hasMany = true;
     optimize();
     v8.setFlagsFromString('--semi-space-growth-factor=2');

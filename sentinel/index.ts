@@ -82,7 +82,7 @@ export { clientMasterOf } from './show/snapshot.js';
 export { isLinkMessage } from './model/message.js';
 export type { LinkMessage, Load } from './model/message.js';
 export { isBusy } from './consensus/admission.js';
-export { createLiveness, MANY_GROUPS } from './state/liveness-state.js';
+export { createLiveness } from './state/liveness-state.js';
 export type { Liveness } from './state/liveness-state.js';
 export { leave, livenessDeadline, stepLiveness } from './members/liveness.js';
 export type { LivenessInput } from './members/liveness.js';

@@ -1,10 +1,10 @@
 // Tilt: recovery after this process or its machine was suspended.
 
+import { crowding } from './state/liveness-state.js';
 import { fire } from './failover/transitions.js';
 import { forgetSilence } from './state/detector.js';
 import { holdsLease } from './lease/lease.js';
 import { majorityTripMs } from './members/pace.js';
-import { hasManyGroups } from './state/liveness-state.js';
 import { emitEvent, type State } from './state/state.js';
 
 /**
@@ -36,8 +36,8 @@ export function maybeTilt(state: State, before: number): void {
  */
 function sleepsThrough(state: State, gapMs: number): boolean {
   const { sleep, liveness, periods, leadership } = state;
-  if (sleep.phase !== 'asleep' || !hasManyGroups(liveness)) return false;
-  return gapMs < periods.livenessMs && (leadership.state === 'idle' || holdsLease(state));
+  const isShort = gapMs < crowding(liveness) * periods.livenessMs;
+  return sleep.phase === 'asleep' && isShort && (leadership.state === 'idle' || holdsLease(state));
 }
 
 /**

@@ -6,7 +6,7 @@ import { isMasterWritable } from '../fencing/master-writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
 import { livenessMs } from '../members/members.js';
 import type { Cause } from '../state/leadership.js';
-import { hasManyGroups, linkTo, longestBacklogMs, type Liveness } from '../state/liveness-state.js';
+import { linkTo, longestBacklogMs, type Liveness } from '../state/liveness-state.js';
 import type { State } from '../state/state.js';
 
 /**
@@ -60,8 +60,8 @@ function isSeekingMaster(state: State): boolean {
 
 /** A local server that may accept writes needs attention even without a majority. */
 function isWaiting(state: State): boolean {
-  const { liveness, leadership, fence } = state;
-  if (!hasManyGroups(liveness) || serversOf(state).length === 0) return false;
+  const { leadership, fence } = state;
+  if (serversOf(state).length === 0) return false;
   if (leadership.state === 'looking')
     return takesTurns(leadership.cause) && leadership.campaignAtMs !== null && leadership.isAdmitted !== true;
   return (fence.state === 'fenced' || localServer(state) === null) && isCutOff(state);

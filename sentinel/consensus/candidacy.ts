@@ -5,7 +5,6 @@ import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '
 import { acknowledgementsStep } from '../detection/acknowledgements.js';
 import { leasableMaster } from '../detection/busy-master.js';
 import { probeNow } from '../detection/probe.js';
-import { hasManyGroups } from '../state/liveness-state.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
@@ -267,13 +266,13 @@ function reportNoSuccessor(state: State, leadership: Looking): void {
   emitEvent(state, { kind: 'noSuccessor' });
 }
 
-/** Among many groups, a replica's report may be stale merely because the monitor has not got to it. */
+/** A replica's report may be stale merely because the monitor has not got to it. */
 function isReportAwaited(state: State): boolean {
   const isAwaited = (server: ServerId): boolean => {
     const { isDown, fault, loadingSinceMs } = healthOf(state, server);
     return !isDown && fault === null && loadingSinceMs === null && !hasFreshReport(state, server);
   };
-  return hasManyGroups(state.liveness) && serversOf(state).some(isAwaited);
+  return serversOf(state).some(isAwaited);
 }
 
 /** After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. */

@@ -165,7 +165,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
 }
 
 /**
- * A server may not be probed for a long time if its group sleeps, or if it is one of many that are lost. So this monitor
+ * A server may not be probed for a long time if its group sleeps, or if it is lost. So this monitor
  * looks as soon as a peer has seen a change, or reaches a server that is lost.
  */
 function maybeVerify(state: State, { heartbeat }: Peer, view: View): void {

@@ -10,7 +10,7 @@ import { mayRequest } from '../lease/lease.js';
 import { isLive } from '../members/members.js';
 import { isTooLate, waitMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { hasManyGroups, linkTo } from '../state/liveness-state.js';
+import { linkTo, crowding } from '../state/liveness-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -26,8 +26,8 @@ export function followLinks(state: State): void {
   }
   // While the requests alternate, each causes a withdrawal, which must not cause the next request.
   if (kernel.applyRenewals(state) && state.leaseLength.shorter === null) state.isHeartbeatDue = true;
-  // Many groups only lengthen their leases. Switching them all over would delay the monitor even more.
-  const isLate = isTooLate(state, liveness.load.lateMs) && !hasManyGroups(liveness);
+  // Switching many groups over would delay the monitor even more, so they tolerate more, and lengthen their leases.
+  const isLate = isTooLate(state, (1 - crowding(liveness)) * liveness.load.lateMs);
   pace.lateSinceMs = isLate ? (pace.lateSinceMs ?? state.now) : null;
 }
 

@@ -36,7 +36,7 @@ import {
   waitMs,
 } from '../members/pace.js';
 import { heartbeatMsOf } from '../members/liveness.js';
-import { hasManyGroups, linkTo, reportSpacingMs, spacingMs } from '../state/liveness-state.js';
+import { linkTo, reportSpacingMs, spacingMs, crowding } from '../state/liveness-state.js';
 import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf, masterHealth } from '../state/server-health.js';
 import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
@@ -81,9 +81,9 @@ function probesPerPeriod(state: State, { server, evidence }: ServerHealth): numb
   return count > 1 && !isLocalServer(state, server) ? count : 1;
 }
 
-/** With many groups, a lost server is left to its local monitor, because each attempt costs a connection. */
+/** A lost server is mostly left to its local monitor, because each attempt costs a connection. */
 export function isProbedRarely(state: State, { server, isDown, unansweredSinceMs }: ServerHealth): boolean {
-  if (!isDown || unansweredSinceMs === null || !hasManyGroups(state.liveness)) return false;
+  if (!isDown || unansweredSinceMs === null) return false;
   return (localMonitorOf(state, server) ?? state.config.self) !== state.config.self;
 }
 
@@ -197,7 +197,7 @@ function needsPing(state: State, { server, isDown }: ServerHealth, round: number
   const { liveness, config, record, periods, now } = state;
   const localMonitor = localMonitorOf(state, server);
   const isMaster = server === record.groupState?.master;
-  const isItsTurn = !hasManyGroups(liveness) || (round + state.sleep.slot) % ROUNDS_PER_TURN === 0;
+  const isItsTurn = (round + state.sleep.slot) % Math.round(1 + SKIPPED_ROUNDS * crowding(liveness)) === 0;
   if (localMonitor === null) return true;
   if (localMonitor === config.self) return isMaster || isItsTurn;
   if (!isMaster) return !isDown && !isPresent(state, localMonitor);
@@ -205,8 +205,8 @@ function needsPing(state: State, { server, isDown }: ServerHealth, round: number
   return isHostLate || isItsTurn;
 }
 
-/** With many groups, a local replica, and a remote master whose host is heard, are pinged once in this many rounds. */
-const ROUNDS_PER_TURN = 4;
+/** How many rounds a crowded monitor skips for a local replica, and for a remote master whose host is heard. */
+const SKIPPED_ROUNDS = 3;
 
 /** How long a sleeping group waits for a response before it wakes. Waking many groups would delay the response more. */
 export function patienceMs(state: State): number {

@@ -5,7 +5,7 @@ import { electorates, isLocalServer, localMonitorOf, neededOf, localServer } fro
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { liveVoters } from './members.js';
 import type { Heartbeat, Load } from '../model/message.js';
-import { hasManyGroups, linkTo, longestBacklogMs, spacingMs } from '../state/liveness-state.js';
+import { linkTo, longestBacklogMs, spacingMs, crowding } from '../state/liveness-state.js';
 import { secondLongestOf, usualOf } from '../state/recent.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -50,9 +50,9 @@ export function maxLateMs(state: State): number {
   const server = localServer(state);
   const { late, load } = state.liveness;
   const answerMs = server === null ? 0 : Math.max(0, usualMs(state, server) - load.backlogMs);
-  // With many groups, a single long delay is a garbage collection, and the next is a minute away.
-  const lateMs = hasManyGroups(state.liveness) ? secondLongestOf(late) : Math.max(0, ...late);
-  return Math.max(lateMs, Math.min(state.periods.fenceLeadMs, answerMs));
+  // The more groups there are, the more likely a single long delay is a garbage collection, which does not repeat soon.
+  const longestMs = (1 - crowding(state.liveness)) * Math.max(0, ...late);
+  return Math.max(longestMs, secondLongestOf(late), Math.min(state.periods.fenceLeadMs, answerMs));
 }
 
 /** Whether a monitor that acts `ms` late could fail to fence its server in time. */
@@ -237,9 +237,9 @@ export function backPressureMs(state: State): number {
 
 const IDLE_MS = { perGroup: 10, max: 10_000 };
 
-/** How long a waiting group rests. It grows with their number, so that together they cost no more than a few. */
+/** How long a waiting group rests. It grows with the others that wait, so that together they cost no more than a few. */
 export function idleMs({ liveness: { waiting }, config }: State): number {
-  return waiting.has(config.group) ? Math.min(IDLE_MS.max, IDLE_MS.perGroup * waiting.size) : 0;
+  return waiting.has(config.group) ? Math.min(IDLE_MS.max, IDLE_MS.perGroup * (waiting.size - 1)) : 0;
 }
 
 /** Stretches a short interval, up to the normal probe interval, so that a monitor of many groups can keep it. */

@@ -173,7 +173,7 @@ export function isNeverPromoted({ neverPromoted }: CoreConfig, server: ServerId)
   return neverPromoted?.includes(server) === true;
 }
 
-function clamp(value: number, low: number, high: number): number {
+export function clamp(value: number, low: number, high: number): number {
   return Math.min(high, Math.max(low, value));
 }
 

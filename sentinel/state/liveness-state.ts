@@ -1,6 +1,7 @@
 // What all groups of one monitor share: the heartbeats on its links, and its own scheduling delay. The rules are in
 // members/liveness.ts.
 
+import { clamp } from '../model/config.js';
 import { createLink, createLinks, type LinksView, type LinkView } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage, Load } from '../model/message.js';
@@ -128,9 +129,13 @@ export function reportSpacingMs(liveness: Liveness): number {
   return Math.min(SPACING_MS.max, 5 * spacingMs(liveness));
 }
 
-/** From this number, waking all groups at once would keep a monitor busy for a noticeable time. */
-export const MANY_GROUPS = 20;
+/** With this many other groups, waking them all at once keeps a monitor busy for a noticeable time. */
+const CROWD = 20;
 
-export function hasManyGroups({ groups }: Liveness): boolean {
-  return groups.size >= MANY_GROUPS;
+/**
+ * How much a reaction costs because the monitor's other groups would react too: from 0 for a lone group to 1. It scales
+ * intervals and allowances, and never changes a rule.
+ */
+export function crowding({ groups }: Liveness): number {
+  return clamp((groups.size - 1) / CROWD, 0, 1);
 }

@@ -1,7 +1,6 @@
 // The entry point of `quorated`: builds a monitor from its configuration, starts it, and stops it on a signal.
 
 import { hostname } from 'node:os';
-import { MANY_GROUPS } from '../../sentinel/index.js';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
 import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
@@ -19,9 +18,8 @@ import { systemTimers } from '../platform/timers.js';
 /** The service manager does not restart the monitor after these. */
 const NEEDS_OPERATOR = ['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE', 'E_STATE_LEVEL'];
 
-/** `onManyGroups` is called, perhaps repeatedly, before the monitor runs many groups. */
-export async function runQuorated(argv: readonly string[], onManyGroups: () => void): Promise<void> {
-  const onGroups = (count: number): void => (count >= MANY_GROUPS ? onManyGroups() : undefined);
+/** `onGroups` is called, perhaps repeatedly, with the number of groups that the monitor is about to run. */
+export async function runQuorated(argv: readonly string[], onGroups: (count: number) => void): Promise<void> {
   try {
     const args = parseDaemonArguments(argv);
     if (args.kind === 'help') process.stdout.write(QUORATED_HELP);

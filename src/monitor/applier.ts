@@ -1,7 +1,7 @@
 // Keeps this monitor in line with the cluster configuration and with its own file, and reports what remains to be done.
 
 import { isDeepStrictEqual } from 'node:util';
-import { CLUSTER, MANY_GROUPS, type DurableRecord } from '../../sentinel/index.js';
+import { CLUSTER, type DurableRecord } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { unallowedIn } from '../config/allowlist.js';
 import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluster/document.js';
@@ -172,7 +172,6 @@ export class Applier {
   /** Call when a group has formed, or its servers have changed. */
   noteMembers(): void {
     const count = this.#revision.document.groups.length;
-    if (count < MANY_GROUPS) return this.schedule();
     this.#cancelCollecting ??= this.#options.timers.after(count * COLLECTING_MS_PER_GROUP, () => {
       this.#cancelCollecting = null;
       this.schedule();

@@ -151,6 +151,15 @@ describe('a monitor of many groups that is short of CPU time', () => {
     expect(world.log.filter((line) => line.includes('writes-refused'))).to.deep.equal([]);
   });
 
+  it('asks for leases that grow gradually with the number of its groups', () => {
+    const lengthsMs = [0, 10, 19, 20, 21].map((others) => {
+      const { world } = asleep(others);
+      starve(world, 110, 6000);
+      return lengthMs(world);
+    });
+    expect(lengthsMs).to.deep.equal([6250, 7813, 9766, 9766, 9766]);
+  });
+
   it('keeps the masters of 3,000 groups through a stall of twice the configured lease', () => {
     const { world } = asleep(2999);
     starve(world, 110, 6000);
@@ -219,7 +228,9 @@ describe('a monitor that is about to restart', () => {
   });
 
   it('needs no longer lease for a few groups', () => {
-    expect(isReadyForRestart(asleep().world.state(5))).to.equal(true);
+    const { world } = asleep(3);
+    world.feed(5, { kind: 'restarting' });
+    expect([isReadyForRestart(world.state(5)), world.state(5).lease.request?.lengthMs]).to.deep.equal([true, 5000]);
   });
 });
 

@@ -92,7 +92,7 @@ describe('a group beside a thousand others that are waiting', () => {
     expect(effects).not.to.include(`${M(6)} noSuccessor`);
     const candidate = () =>
       HOSTS.map((n) => world.state(n)).find(({ leadership }) => leadership.state === 'campaigning');
-    world.runUntil('its election', () => candidate() !== undefined, 30_000);
+    for (let ms = 0; ms < 30_000 && candidate() === undefined; ms++) world.run(1);
     const { serverHealth, now = 0 } = candidate() ?? {};
     for (const n of [6, 7]) expect(serverHealth?.get(S(n))?.reportedAtMs).to.be.above(now - 50);
     world.runUntil('a healthy master', () => agreedMaster(world) === S(6), 500);
