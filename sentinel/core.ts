@@ -9,16 +9,13 @@ import {
   onVirtualAddressWarning,
   onVirtualAddressIncident,
 } from './fencing/virtual-address.js';
-import { newRemoteActions } from './state/remote-action-state.js';
-import { newVirtualAddressHold } from './state/virtual-address-state.js';
 import { correctServers } from './repair/reconcile.js';
-import { periodsOf, type CoreConfig } from './model/config.js';
+import type { CoreConfig } from './model/config.js';
 import { drive, endAction } from './failover/drive.js';
 import type { Effect } from './model/effect.js';
 import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
 import { noteProgress } from './consensus/admission.js';
 import { evaluateTenure } from './failover/evaluate-tenure.js';
-import { newTenure } from './state/tenure.js';
 import { fire } from './failover/transitions.js';
 import {
   delegateActions,
@@ -31,99 +28,38 @@ import {
 import type { MonitorId } from './model/ids.js';
 import { onGuarded, reconcileGuard } from './fencing/guard.js';
 import { maybeAnnounceMaster } from './announce.js';
-import { newGuard } from './state/guard-state.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
 import { mayBeRenewed, onLeased } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
-import { newPeer, onContacted, reconcileConnections, admit } from './members/connections.js';
+import { onContacted, reconcileConnections, admit, onLinked, onUnlinked } from './members/connections.js';
 import { isUnsupported } from './members/feature-level.js';
-import { missedAtMs } from './members/members.js';
 import { enrol, maybeHurry } from './members/liveness.js';
-import { createLiveness, type Liveness } from './state/liveness-state.js';
-import { newSleep } from './state/sleep-state.js';
+import { createLiveness } from './state/liveness-state.js';
 import { followLinks, reviewRenewals } from './consensus/renewal.js';
 import { isRoutine, isUndisturbed, reconcileSleep } from './sleep.js';
-import { newPace } from './state/pace-state.js';
 import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
 import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from './consensus/heartbeat.js';
 import { onInspected } from './detection/activity.js';
 import { evaluateMaster } from './detection/verdict.js';
-import type { DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
-import { emitEvent, type State } from './state/state.js';
+import { emitEvent, Peer, PolicyState, type State, type Start } from './state/state.js';
 import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
 import { maybeTilt } from './tilt.js';
 import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
 import { reportLastingEvents } from './show/lasting-events.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
-export interface Start {
-  /** Any integer. The same seed and inputs produce the same effects. */
-  readonly seed: number;
-  readonly now: number;
-  /** The state that the previous run persisted; null at the first start. */
-  readonly record: DurableRecord | null;
-  /** What the monitor's groups share. The group can sleep only if that is stepped too. Default: one of its own. */
-  readonly liveness?: Liveness;
-}
-
 export function create(config: CoreConfig, start: Start): State {
   const { liveness = createLiveness({ now: start.now, unixOffsetMs: config.unixOffsetMs }) } = start;
-  const state: State = {
-    ...createKernel(config, start),
-    config,
-    periods: periodsOf(config),
-    timers: new Map(),
-    groupStateSinceMs: start.now,
-    unixOffsetMs: config.unixOffsetMs,
-    liveness,
-    sleep: newSleep(liveness.groups.size),
-    pace: newPace(start.now + config.unixOffsetMs),
-    leaseLength: { shorter: null, isRestarting: false, grantedMs: new Map() },
-    guard: newGuard(),
-    isStopping: false,
-    tokens: { spent: null, last: 0 },
-    virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
-    disputed: null,
-    nextPersistAtMs: null,
-    serverHealth: new Map(),
-    peers: new Map(),
-    leadership: { state: 'idle' },
-    standDownUntilMs: start.now,
-    unreportedSwitch: null,
-    isOdown: false,
-    isOdownReported: false,
-    odownReportedAtMs: 0,
-    isDrained: false,
-    pauseBeganMs: start.now - (start.record?.pausedMs ?? 0),
-    lasting: { checkedAtMs: start.now, refusal: null, isPaused: false },
-    nextHeartbeatAtMs: start.now,
-    newsSinceMs: null,
-    highWaterMarkSavedAtMs: start.now,
-    isHighWaterMarkUnsaved: false,
-    votedHighWaterMark: null,
-    tenureSinceMs: start.now,
-    tenure: newTenure(),
-    enforcement: null,
-    lastingUnfenceFailure: null,
-    joining: new Map(),
-    deferredVoteRequests: new Map(),
-    connections: { groupState: null, isStale: true, wanted: new Map(), contactedAtMs: start.now },
-    requests: new Map(),
-    reset: null,
-    corrections: new Map(),
-    asked: newRemoteActions(),
-    divergences: new Map(),
-    random: { word: start.seed | 0 },
-  };
-  for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, newPeer());
+  const state: State = Object.assign(new PolicyState(config, start, liveness), createKernel(config, start));
+  for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, new Peer());
   enrol(state);
   reconcileConnections(state);
   return state;
@@ -366,37 +302,6 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'withdrawal':
       return;
   }
-}
-
-function onLinked(state: State, monitor: MonitorId): void {
-  if (!isMember(state, monitor) && !state.peers.has(monitor)) return;
-  const peer = state.peers.get(monitor) ?? newPeer();
-  state.peers.set(monitor, {
-    ...peer,
-    isLinked: true,
-    hasClosed: false,
-    linkChangedAtMs: state.now,
-    sentVersion: null,
-  });
-  state.isHeartbeatDue = true;
-}
-
-/** A closed link is the earliest sign that a monitor has exited. If it was the leader, stop waiting for it. */
-function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
-  const peer = state.peers.get(monitor);
-  if (peer === undefined) return;
-  const { heartbeat, durableEpoch } = peer;
-  state.peers.set(monitor, {
-    ...newPeer(),
-    heartbeat,
-    durableEpoch,
-    hasClosed: isClosed,
-    linkChangedAtMs: state.now,
-    missedAtMs: Math.min(state.now, missedAtMs(state, monitor)),
-  });
-  emitEvent(state, { kind: 'monitorDisconnected', monitor });
-  const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
-  if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);
 }
 
 function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>): void {

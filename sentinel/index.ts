@@ -92,7 +92,6 @@ export { isReadyForRestart } from './lease/lease-length.js';
 export { deadline } from './state/timers.js';
 export { canShareStep } from './model/input.js';
 export { create, inspect, renew, step, takeEffects, tick } from './core.js';
-export type { Start } from './core.js';
 export { createWatch, leaveWatch, stepWatch } from './watching/watch.js';
 export { watchSnapshot } from './watching/watch-snapshot.js';
 export type { WatchEffect } from './watching/watch-state.js';
@@ -102,4 +101,4 @@ export type { Fate, Loss, Preview, PreviewedChange } from './failover/preview.js
 export { TRANSITIONS } from './failover/transitions.js';
 export type { Transition } from './failover/transitions.js';
 export { InvariantError } from './model/invariant.js';
-export type { State } from './state/state.js';
+export type { Start, State } from './state/state.js';

@@ -2,7 +2,6 @@
 
 import { invariant } from './model/invariant.js';
 import { votersOf } from './kernel/index.js';
-import { majorityOf } from './model/quorum.js';
 import { holdsLease } from './lease/lease.js';
 import { isRuleOn } from './model/switchable-rules.js';
 import type { State } from './state/state.js';
@@ -34,5 +33,4 @@ function checkLeadership(state: State): void {
   }
   if (leadership.state !== 'campaigning') return;
   invariant(leadership.votes.size <= votersOf(state).length + 1, 'no more votes than voters');
-  invariant(majorityOf(votersOf(state).length) > 0, 'a majority is at least one');
 }

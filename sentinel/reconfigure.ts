@@ -1,6 +1,7 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
+import { VirtualAddressHold } from './state/master.js';
 import { startTimer } from './state/timers.js';
 import { isEnough, localServer, kernel } from './kernel/index.js';
 import { enrol } from './members/liveness.js';
@@ -8,7 +9,6 @@ import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
 import type { MonitorId } from './model/ids.js';
 import type { State } from './state/state.js';
-import { newVirtualAddressHold } from './state/virtual-address-state.js';
 
 export function onReconfigured(state: State, input: Extract<Input, { kind: 'reconfigured' }>): void {
   const before = state.config;
@@ -21,9 +21,9 @@ export function onReconfigured(state: State, input: Extract<Input, { kind: 'reco
   // A voter grants a longer lease only once that length is on its disk.
   if (promiseMs(config) > state.record.longestLeaseMs) kernel.saveAnnotations(state, {});
   // Another unfence passes any new limits to the master, and proves that its watchdog is armed.
-  if (state.fence.state === 'unfenced') state.guard = { ...state.guard, minReplicas: null };
+  if (state.fence.state === 'unfenced') state.guard.minReplicas = null;
   if (input.hasNewAddresses === true || config.hasVirtualAddress !== before.hasVirtualAddress)
-    state.virtualAddress = newVirtualAddressHold(config.hasVirtualAddress, state.now);
+    state.virtualAddress = new VirtualAddressHold();
   // Before the first group state, the members come from the settings.
   state.connections.isStale = true;
 }

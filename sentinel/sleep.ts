@@ -15,9 +15,9 @@ import { compareGroupStates, isAtRest, type GroupState } from './model/group-sta
 import type { MonitorId } from './model/ids.js';
 import type { Input } from './model/input.js';
 import type { ServerReport } from './model/report.js';
-import { isMissing, type ServerHealth } from './state/detector.js';
+import { isMissing } from './state/detector.js';
 import { linkTo } from './state/liveness-state.js';
-import { healthOf } from './state/server-health.js';
+import { healthOf, type ServerHealth } from './state/server-health.js';
 import type { Peer, State } from './state/state.js';
 
 /**

@@ -12,7 +12,7 @@ import { isCrowded } from './admission.js';
 import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { holdsLease, isUnusable, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
+import { holdsLease, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
 import { disarmStep, isUnstoppable } from '../lease/disarm.js';
 import { canLead, isPresent, mutedReason, needed, usableVoters, heartbeatOf } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
@@ -45,7 +45,7 @@ import {
   isNearHighWaterMark,
 } from '../detection/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
-import { healthOf, masterHealth } from '../state/server-health.js';
+import { isUnusable, healthOf, masterHealth, canReport } from '../state/server-health.js';
 import { soleVoterStep } from '../members/fixed-master.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
@@ -240,12 +240,8 @@ function canHelp(state: State, cause: Cause): boolean {
   if (cause === 'failover' || groupState === null) return false;
   if (groupState.master === undefined || groupState.target === null) return !isAtRest(groupState);
   if (forcedTarget(groupState) !== null && canServe(state, groupState.target)) return true;
-  const isPromoted = isSeenPromoted(state, groupState.target);
-  return (
-    isPromoted ||
-    leasableMaster(state) !== null ||
-    (groupState.phase === 'switchover' && isReachable(state, groupState.master))
-  );
+  if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return true;
+  return isSeenPromoted(state, groupState.target) || leasableMaster(state) !== null;
 }
 
 /** Whether the server is close to the high-water marks of enough voters. If not, an elected leader would skip it. */
@@ -259,20 +255,15 @@ function isAcceptable(state: State, server: ServerId): boolean {
   });
 }
 
-/** Reports once that no server can be promoted. The monitor keeps looking for one. */
+/**
+ * Reports once that no server can be promoted. The monitor keeps looking for one. A replica's report may be stale merely
+ * because the monitor has not got to it.
+ */
 function reportNoSuccessor(state: State, leadership: Looking): void {
-  if (leadership.hasReportedNoSuccessor || isReportAwaited(state)) return;
+  const isAwaited = (server: ServerId): boolean => canReport(healthOf(state, server)) && !hasFreshReport(state, server);
+  if (leadership.hasReportedNoSuccessor || serversOf(state).some(isAwaited)) return;
   leadership.hasReportedNoSuccessor = true;
   emitEvent(state, { kind: 'noSuccessor' });
-}
-
-/** A replica's report may be stale merely because the monitor has not got to it. */
-function isReportAwaited(state: State): boolean {
-  const isAwaited = (server: ServerId): boolean => {
-    const { isDown, fault, loadingSinceMs } = healthOf(state, server);
-    return !isDown && fault === null && loadingSinceMs === null && !hasFreshReport(state, server);
-  };
-  return serversOf(state).some(isAwaited);
 }
 
 /** After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. */

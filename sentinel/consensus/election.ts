@@ -18,7 +18,6 @@ import { countAgreeing } from '../detection/verdict.js';
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isUnusable } from '../lease/lease.js';
 import { isPresent, mutedReason, quorumOf, heartbeatOf } from '../members/members.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
@@ -28,7 +27,7 @@ import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
-import { healthOf, stableMaster } from '../state/server-health.js';
+import { isUnusable, healthOf, stableMaster } from '../state/server-health.js';
 
 /**
  * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which

@@ -1,5 +1,6 @@
 // Replicates the group state: the leader writes a version, voters store it, and lagging monitors catch up.
 
+import { Tenure } from '../state/master.js';
 import { invariant } from '../model/invariant.js';
 import {
   isEnough,
@@ -29,7 +30,6 @@ import { sendHeartbeatSoon, emitEvent, sendAll, unixMs, type State } from '../st
 import { currentPause, isNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { activityOf } from '../detection/activity.js';
-import { newTenure } from '../state/tenure.js';
 import {
   MAX_SHORT_LIVED,
   compareGroupStates,
@@ -238,7 +238,8 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
     state.isOdown = false;
     state.isOdownReported = false;
     state.tenureSinceMs = state.now;
-    state.tenure = newTenure(activityOf(state, before.master) !== null);
+    state.tenure = new Tenure();
+    state.tenure.followsBusyMaster = activityOf(state, before.master) !== null;
     state.leaseLength.grantedMs.clear();
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
     state.unreportedSwitch = {

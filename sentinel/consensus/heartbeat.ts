@@ -63,9 +63,9 @@ export function sendHeartbeat(state: State): void {
   state.newsSinceMs = null;
   state.nextHeartbeatAtMs = state.now + (isLeading ? busyMs : periods.heartbeatMs);
   if (sleep.phase !== 'asleep') startTimer(state, 'heartbeat', state.nextHeartbeatAtMs);
-  const beat = { ...contentOf(state), seq, lease, ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
+  const beat = { seq, lease, ...contentOf(state), ...(sleep.phase !== 'awake' && { rest: sleep.phase }) };
   for (const [to, peer] of state.peers) {
-    if (peer.isLinked) send(state, to, { ...beat, withdrawals: linkTo(state.liveness, to).withdrawals });
+    if (peer.isLinked) send(state, to, { withdrawals: linkTo(state.liveness, to).withdrawals, ...beat });
   }
 }
 

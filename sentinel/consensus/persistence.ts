@@ -40,13 +40,8 @@ export function checkForStaleState(state: State, from: MonitorId, beat: Heartbea
     const epochs = { remembered: reported, promised: record.promised };
     emitEvent(state, { kind: 'stateOutdated', monitor: config.self, by: from, ...epochs });
   }
-  if (
-    compareGroupStates(record.groupState, version) === 0 &&
-    record.groupState !== null &&
-    master !== record.groupState.master
-  ) {
-    state.disputed = { by: from, atMs: state.now };
-  }
+  const isSameVersion = compareGroupStates(record.groupState, version) === 0;
+  if (isSameVersion && master !== (record.groupState?.master ?? null)) state.disputed = { by: from, atMs: state.now };
 }
 
 /** The highest promised epoch that this monitor ever reported to the peer as durable. */

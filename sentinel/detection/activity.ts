@@ -1,12 +1,12 @@
 // Tells a busy server from a dead one. Only its local monitor can, by looking at the process, and it tells the others.
 
+import { heartbeatOf } from '../members/members.js';
 import { isLocalServer, localMonitorOf } from '../kernel/index.js';
-import { isPresent } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';
-import { missingMs, type ServerHealth } from '../state/detector.js';
-import { healthOf, localActivity } from '../state/server-health.js';
+import { missingMs } from '../state/detector.js';
+import { healthOf, localActivity, type ServerHealth } from '../state/server-health.js';
 import { emit, type State } from '../state/state.js';
 import { viewsOf } from './verdict.js';
 
@@ -14,8 +14,7 @@ import { viewsOf } from './verdict.js';
 export function activityOf(state: State, server: ServerId): Activity | null {
   const localMonitor = localMonitorOf(state, server);
   if (localMonitor === state.config.self) return localActivity(state, healthOf(state, server));
-  if (localMonitor === null || !isPresent(state, localMonitor)) return null;
-  return state.peers.get(localMonitor)?.heartbeat?.views.find((view) => view.server === server)?.activity ?? null;
+  return heartbeatOf(state, localMonitor)?.views.find((view) => view.server === server)?.activity ?? null;
 }
 
 /** Whether the server is saving or loading its data, which must not be interrupted. */
@@ -84,7 +83,7 @@ export function onInspected(state: State, server: ServerId, process: ProcessRepo
   // An earlier run of this monitor, or the guard process while this monitor hung, may have suspended the server. Nothing
   // else would continue it.
   if (process?.isStopped === true && !process.isBlockable && (health.answeredAtMs === null || health.isForgotten))
-    state.guard = { ...state.guard, process: state.guard.process ?? 'suspended' };
+    state.guard.process ??= 'suspended';
   // An inspection is one sample. It also finds no work just after the end of the work, and while a command waits for a
   // page of memory.
   const hasAnswered = (health.answeredAtMs ?? 0) >= health.inspectedAtMs;

@@ -1,8 +1,7 @@
 // Converts a maximum lag that is a duration into bytes, from the master's progress as this monitor has seen it.
 
-import { masterHealth } from '../state/server-health.js';
+import { masterHealth, type ServerHealth } from '../state/server-health.js';
 import type { ServerReport } from '../model/report.js';
-import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
 
 /** Roughly how many samples cover the duration. */

@@ -1,6 +1,7 @@
 // Decides what a local monitor does about a server that runs but does not respond. Its memory may hold the only copy of
 // some writes, so it is left alone unless a successor takes over, and killed only if nothing else can stop it.
 
+import { currentRestore } from '../state/restore.js';
 import { localMonitorOf, serversOf } from '../kernel/index.js';
 import { hasNewLink, isHeardByOthers, isPresent } from '../members/members.js';
 import type { LastResort } from '../model/action.js';
@@ -8,7 +9,7 @@ import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
 import type { Change } from '../model/request.js';
 import { currentPause } from '../state/pause.js';
-import { healthOf, localActivity } from '../state/server-health.js';
+import { healthOf, localActivity, stableMaster, positionOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { awaitsInspection, usesFiles } from './activity.js';
 import { isFailoverAllowed } from './confirmation.js';
@@ -19,11 +20,9 @@ import { reachingMonitors } from './verdict.js';
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */
 export function isSpared(state: State, master: ServerId): boolean {
-  const { groupState } = state.record;
   const health = healthOf(state, master);
   const { process, evidence } = health;
-  if (evidence !== 'silent' || groupState?.phase !== 'stable') return false;
-  if (groupState.master !== master || groupState.restore !== undefined) return false;
+  if (evidence !== 'silent' || stableMaster(state) !== master || currentRestore(state) !== null) return false;
   if (process === null) return state.fence.state === 'unfenced' && awaitsInspection(state, health);
   if (requestedSuccessor(state, master) !== null) return false;
   // Without a report, nothing says that the master is ahead. It is suspended, and keeps its data in case it is.
@@ -55,7 +54,7 @@ export function strandedMaster(state: State): ServerId | null {
 
 /** A master does not stay suspended for servers that cannot be promoted. They count again once it has been woken. */
 export function noteFailedFailover(state: State): void {
-  if (suspendedMaster(state) !== null) state.guard = { ...state.guard, hasFailoverFailed: true };
+  if (suspendedMaster(state) !== null) state.guard.hasFailoverFailed = true;
 }
 
 function suspendedMaster(state: State): ServerId | null {
@@ -82,7 +81,7 @@ function mayKill(state: State, server: ServerId): boolean {
   if (process.isDurable) return true;
   // A monitor that has started since the server fell silent does not know which writes the server holds.
   if (report === null) return false;
-  const theirs = healthOf(state, successor).report?.position ?? null;
+  const theirs = positionOf(state, successor);
   return report.position === null || (theirs !== null && lagBehind(report.position, theirs) === 0);
 }
 

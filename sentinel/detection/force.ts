@@ -8,7 +8,7 @@ import type { ServerId } from '../model/ids.js';
 import type { MasterNotStopped, Outcome, Unfit } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
 import { currentPause } from '../state/pause.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, positionOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasNoSuccessor, isAnswering, replicaEligibility } from './successor.js';
 import { isMasterFixed } from '../members/fixed-master.js';
@@ -40,7 +40,7 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
  */
 export function knownLag(state: State, server: ServerId): number | null {
   const { highWaterMark } = state.record;
-  const position = healthOf(state, server).report?.position ?? null;
+  const position = positionOf(state, server);
   if (highWaterMark === null || position === null) return null;
   const lack = lagBehind(highWaterMark, position);
   if (lack === null) return null;
@@ -52,11 +52,7 @@ export function knownLag(state: State, server: ServerId): number | null {
 /** The refusal when there is no eligible successor. If the master is down, it suggests a server to force. */
 export function noReplica(state: State): Outcome {
   const forceCandidate = state.isOdown ? bestForcible(state) : null;
-  return {
-    kind: 'noReplica',
-    replicas: replicaEligibility(state),
-    ...(forceCandidate === null ? {} : { forceCandidate }),
-  };
+  return { kind: 'noReplica', replicas: replicaEligibility(state), ...(forceCandidate && { forceCandidate }) };
 }
 
 export function masterNotStopped(state: State, master: ServerId): MasterNotStopped {

@@ -6,7 +6,7 @@ import type { ServerId } from '../model/ids.js';
 import { forkOf } from '../model/position.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { hasStream } from '../state/detector.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, positionOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { canBeHeldBack, isAnswering } from './successor.js';
 import { viewsOf } from './verdict.js';
@@ -52,7 +52,7 @@ export function withholdsFullSyncs({ config, record: { groupState } }: State): b
  * and wherever a restart can take a server back.
  */
 export function hasOwnWrites(state: State, server: ServerId, source: ServerId): boolean {
-  const [{ report }, reference] = [healthOf(state, server), healthOf(state, source).report?.position ?? null];
+  const [{ report }, reference] = [healthOf(state, server), positionOf(state, source)];
   const position = report?.position ?? null;
   const fork = position === null || reference === null ? null : forkOf(reference, position);
   if (fork !== null) return fork.bytes > 0;

@@ -1,11 +1,12 @@
 // Tracks the master's highest known position. Neither a successor nor the master itself may fall far below it.
 
+import { stableMaster, type ServerHealth } from '../state/server-health.js';
 import { isEnough, localMonitorOf, kernel } from '../kernel/index.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { confirmedPosition, furthest, hasAncestor, hasDiverged, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
-import { missingMs, type ServerHealth } from '../state/detector.js';
+import { missingMs } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
 import { emitEvent, type State } from '../state/state.js';
@@ -29,9 +30,7 @@ interface Reports {
 
 /** A large jump counts only once a second report confirms it. Persisted at most once a second. */
 export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
-  const groupState = state.record.groupState;
-  if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
-  if (isDataReplaced(state)) return;
+  if (stableMaster(state) !== health.server || report.role !== 'master' || isDataReplaced(state)) return;
   if (hasDroppedPartialRecord(state, { before, report }))
     kernel.saveAnnotations(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
@@ -78,18 +77,11 @@ function isNewLineageSettled(state: State, master: ServerHealth, position: Posit
 
 function remember(state: State, highWaterMark: Position): void {
   const before = state.record.highWaterMark;
-  if (
-    highWaterMark.lineage === before?.lineage &&
-    highWaterMark.offset === before.offset &&
-    !state.isHighWaterMarkUnsaved
-  )
-    return;
+  const isSame = highWaterMark.lineage === before?.lineage && highWaterMark.offset === before.offset;
+  if (isSame && !state.isHighWaterMarkUnsaved) return;
   const isRecent = before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
   state.isHighWaterMarkUnsaved = isRecent || isIdleGrowth(state, highWaterMark);
-  if (state.isHighWaterMarkUnsaved) {
-    kernel.annotate(state, { highWaterMark });
-    return;
-  }
+  if (state.isHighWaterMarkUnsaved) return kernel.annotate(state, { highWaterMark });
   state.highWaterMarkSavedAtMs = state.now;
   kernel.saveAnnotations(state, { highWaterMark });
 }

@@ -1,12 +1,12 @@
 // Detects a master that restarted empty or with old data.
 
+import { NEVER } from '../state/timers.js';
 import { serversOf, soleVoterOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { hasDiverged, reachIn, lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
-import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, masterHealth, canReport, type ServerHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isReturning } from './activity.js';
 import { canBeHeldBack, isAnswering, lacksData, successors } from './successor.js';
@@ -33,8 +33,7 @@ function awaitsFirstComparison(state: State, master: ServerHealth): boolean {
 
 /** Whether the master has lost so little, and its successor so much, that a failover would save nothing. */
 export function isMasterStillBest(state: State): boolean {
-  const master = state.record.groupState?.master;
-  const health = master === undefined ? null : healthOf(state, master);
+  const health = masterHealth(state);
   if (health === null || health.report === null || !isAnswering(state, health.server)) return false;
   return hasLostData(state, health) && !lacksData(state, health.report) && !isAnotherAhead(state, health);
 }
@@ -120,9 +119,5 @@ function rivalsOf(state: State): readonly ServerId[] {
 /** Whether a restarted master cannot be evaluated yet, because another server has not reported since `sinceMs`. */
 export function isComparisonDue(state: State, master: ServerHealth, sinceMs: number): boolean {
   if (!hasRestarted(state, master)) return false;
-  return serversOf(state).some((server) => {
-    const { isDown, fault, loadingSinceMs, reportedAtMs } = healthOf(state, server);
-    const canReport = server !== master.server && !isDown && fault === null && loadingSinceMs === null;
-    return canReport && (reportedAtMs ?? Number.NEGATIVE_INFINITY) < sinceMs;
-  });
+  return othersOf(state, master).some((other) => canReport(other) && (other.reportedAtMs ?? NEVER) < sinceMs);
 }

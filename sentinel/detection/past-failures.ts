@@ -1,7 +1,7 @@
 // Identifies servers that recently failed as master and are likely to fail again.
 
+import { heartbeatOf } from '../members/members.js';
 import { localMonitorOf } from '../kernel/index.js';
-import { isPresent } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { localUnfenceFailure, recentLosses } from '../state/failures.js';
@@ -34,13 +34,8 @@ export function unfenceFailureOf(state: State, server: ServerId): string | null 
 export function localVerdict(state: State, master: ServerId): Evidence | null {
   const localMonitor = localMonitorOf(state, master);
   const { abandonment } = state.tenure;
-  if (localMonitor === null) return null;
-  if (localMonitor === state.config.self) {
-    return abandonment !== null && state.now - abandonment.atMs < Math.max(2000, state.config.downAfterMs)
-      ? abandonment.evidence
-      : null;
-  }
-  const beat = state.peers.get(localMonitor)?.heartbeat;
-  const evidence = beat?.master === master ? beat.abandonment : undefined;
-  return evidence !== undefined && isPresent(state, localMonitor) ? evidence : null;
+  const beat = heartbeatOf(state, localMonitor);
+  if (localMonitor !== state.config.self) return beat?.master === master ? (beat.abandonment ?? null) : null;
+  const isRecent = abandonment !== null && state.now - abandonment.atMs < Math.max(2000, state.config.downAfterMs);
+  return isRecent ? abandonment.evidence : null;
 }

@@ -18,7 +18,7 @@ import {
   onProbed,
   suspicionMs,
   isMissing,
-  type ServerHealth,
+  healthEvent,
   type HealthContext,
 } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
@@ -38,7 +38,7 @@ import {
 import { heartbeatMsOf } from '../members/liveness.js';
 import { linkTo, reportSpacingMs, spacingMs, crowding } from '../state/liveness-state.js';
 import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
-import { healthOf, masterHealth } from '../state/server-health.js';
+import { healthOf, masterHealth, stableMaster, type ServerHealth } from '../state/server-health.js';
 import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
@@ -91,9 +91,7 @@ export function isProbedRarely(state: State, { server, isDown, unansweredSinceMs
 function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
-  return (
-    state.fence.state === 'unfenced' && state.record.groupState?.phase === 'stable' && localMaster(state) === server
-  );
+  return state.fence.state === 'unfenced' && stableMaster(state) === server && localMaster(state) === server;
 }
 
 export function probeDue(state: State): void {
@@ -226,11 +224,8 @@ function probe(state: State, health: ServerHealth): void {
 
 /** The probe timeout. On a slow network, a new connection needs several round trips before the first response. */
 function timeoutMs(state: State, server: ServerId): number {
-  const { min, max } = TIMEOUTS_MS;
-  return Math.round(Math.min(max, Math.max(min, state.config.downAfterMs)) + 4 * usualMs(state, server));
+  return Math.round(state.periods.probeTimeoutMs + 4 * usualMs(state, server));
 }
-
-const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 /** While nothing changes, a full report is needed only periodically. */
 function isPingEnough(state: State, health: ServerHealth): boolean {
@@ -284,12 +279,8 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
   if (before === null && mayHaveRestartedUnseen(state, health.server, report)) health.isRestarted = true;
   if (before !== null && before.role !== report.role) {
-    const isAsInGroupState = (report.role === 'master') === (state.record.groupState?.master === health.server);
-    emitEvent(state, {
-      kind: isAsInGroupState ? 'roleMatches' : 'roleMismatch',
-      server: health.server,
-      role: report.role,
-    });
+    const isExpected = (report.role === 'master') === (state.record.groupState?.master === health.server);
+    emitEvent(state, { kind: isExpected ? 'roleMatches' : 'roleMismatch', server: health.server, role: report.role });
   }
   if (withholdsFullSyncs(state)) renewFullSyncRule(state, health, before);
   if (report.upstream?.isLinked === true && before?.upstream?.isLinked !== true) health.linkedAtMs = state.now;
@@ -411,13 +402,10 @@ function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['l
 }
 
 function maybeReportHealth(state: State, health: ServerHealth): void {
-  const { server, isDown, evidence } = health;
+  const { isDown } = health;
   if (isDown === (health.downReportedAtMs !== null) || (!isDown && health.isForgotten)) return;
   health.downReportedAtMs = isDown ? state.now : null;
-  emitEvent(
-    state,
-    isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
-  );
+  emitEvent(state, healthEvent(health));
 }
 
 /** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */

@@ -3,10 +3,8 @@
 import { localMonitorOf, serversOf } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isUnusable } from '../lease/lease.js';
 import { canLead, hasNewLink, needed } from '../members/members.js';
-import type { View } from '../model/message.js';
-import { healthOf } from '../state/server-health.js';
+import { isUnusable, healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { activityOf } from './activity.js';
 import { isSpared } from './busy-master.js';
@@ -20,7 +18,7 @@ import { countViews, isReachableByMajority, viewsOf } from './verdict.js';
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
   // Fast path: this runs several times per step, and the master is nearly always reachable.
-  if (!mayBeMissed(state, master) || countViews(state, master, isUnreachable) < needed(state)) return false;
+  if (!mayBeMissed(state, master) || countViews(state, master, isUnusable) < needed(state)) return false;
   if (activityOf(state, master) !== null) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),
@@ -30,7 +28,7 @@ export function isAbandoned(state: State, master: ServerId): boolean {
 /** A cheap check with false positives: also true if a peer cannot reach some other server. */
 function mayBeMissed(state: State, master: ServerId): boolean {
   let isDown = healthOf(state, master).isDown;
-  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isUnreachable) === true));
+  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isUnusable) === true));
   return isDown;
 }
 
@@ -43,7 +41,7 @@ export function soleObserver(state: State): MonitorId | null {
   if (master === undefined || !isAbandoned(state, master) || hasNewLink(state)) return null;
   const localMonitor = localMonitorOf(state, master);
   const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
-  return seen === undefined || isUnreachable(seen.view) ? null : localMonitor;
+  return seen === undefined || isUnusable(seen.view) ? null : localMonitor;
 }
 
 /**
@@ -64,9 +62,4 @@ export function shouldAbandon(state: State, master: ServerId): boolean {
   if (isSpared(state, master)) return false;
   if (isUnusable(healthOf(state, master)) || isAbandoned(state, master)) return true;
   return autoSwitchover(state) !== null && !canLead(state);
-}
-
-/** A fenced server is reachable; it only needs a lease. */
-function isUnreachable({ isDown, evidence }: View): boolean {
-  return isDown && evidence !== 'fenced';
 }

@@ -3,9 +3,8 @@
 import { isLocalServer } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
-import type { ServerHealth } from '../state/detector.js';
 import { currentRestore, isDataReplaced } from '../state/restore.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, type ServerHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { viewsOf } from './verdict.js';
 

@@ -2,7 +2,6 @@
 // writes before the end of its failover is on disk, so witnesses must show that they have received none from it.
 
 import { serversOf } from '../kernel/index.js';
-import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';
 import { healthOf, masterHealth } from '../state/server-health.js';
@@ -21,11 +20,7 @@ export function mayRollBack(state: State): boolean {
   };
   const reports = serversOf(state)
     .filter((server) => server !== groupState.master)
-    .map((server) => freshReportOf(state, server));
+    .map((server) => (hasFreshReport(state, server) ? healthOf(state, server).report : null));
   if (reports.filter(isWitness).length >= neededWitnesses(state)) return true;
   return reports.every((report) => isWitness(report) || report?.hasData === false);
-}
-
-function freshReportOf(state: State, server: ServerId): ServerReport | null {
-  return hasFreshReport(state, server) ? healthOf(state, server).report : null;
 }

@@ -1,7 +1,7 @@
 // Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
 
 import { isDue } from '../state/timers.js';
-import { isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
+import { isEnough, localMonitorOf, serversOf, isLocalServer } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ReplicaEligibility, Unfit } from '../model/outcome.js';
@@ -10,7 +10,6 @@ import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/group-state.js';
 import { canActOn, isAttended, isHeardByOthers, isPresent, livenessMs, canPromote } from '../members/members.js';
 import { isDisarmed } from '../lease/disarm.js';
-import { isUnusable } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { backPressureMs, isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -27,7 +26,7 @@ import {
   type Rules,
 } from './selection.js';
 import type { State } from '../state/state.js';
-import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
+import { isUnusable, healthOf, stableMaster, masterHealth, positionOf, canReport } from '../state/server-health.js';
 import { isReplayed, isReturning } from './activity.js';
 import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from './past-failures.js';
@@ -46,8 +45,10 @@ interface Allowance {
   readonly takesFailed?: true;
 }
 
+const NO_LOSS: Allowance = { acceptLossBytes: 0 };
+
 /** The servers that could replace the master, best first. */
-export function successors(state: State, allowance: Allowance = { acceptLossBytes: 0 }): readonly ServerId[] {
+export function successors(state: State, allowance = NO_LOSS): readonly ServerId[] {
   if (currentRestore(state) !== null) return [];
   const rules = rulesOf(state, allowance);
   return rank(candidatesOf(state), rules).map((candidate) => candidate.server);
@@ -84,15 +85,10 @@ export function likelySuccessors(state: State): readonly ServerId[] {
   if (!isAnswerLate(state)) return successors(state);
   const candidates = candidatesOf(state).map((candidate) => {
     const { isDown, fault, report } = healthOf(state, candidate.server);
-    const isReachable = !isDown && fault === null;
-    return {
-      ...candidate,
-      isReachable,
-      isReachableByMajority: isReachable,
-      report: report && { ...report, position: null },
-    };
+    const [isReachable, blind] = [!isDown && fault === null, report && { ...report, position: null }];
+    return { ...candidate, isReachable, isReachableByMajority: isReachable, report: blind };
   });
-  return rank(candidates, rulesOf(state, { acceptLossBytes: 0 })).map((candidate) => candidate.server);
+  return rank(candidates, rulesOf(state)).map((candidate) => candidate.server);
 }
 
 /** Whether a server that could replace the master responds so late that its position may be out of date. */
@@ -105,14 +101,16 @@ function isAnswerLate(state: State): boolean {
 }
 
 /**
- * The replacement for a master that responds but refuses writes (out of memory, for example), or whose local monitor is
- * too slow. Null if no switchover is needed or no server would do better.
+ * The replacement for a master that responds but refuses writes (out of memory, for example), or whose local monitor has
+ * been too slow, for `downAfterMs`. Null if no switchover is needed or no server would do better.
  */
 export function autoSwitchover(state: State): ServerId | null {
-  const master = state.record.groupState?.master;
-  return master === undefined || !needsSwitchover(state, master) || !canActOn(state, master)
-    ? null
-    : healthierSuccessor(state);
+  const master = masterHealth(state);
+  if (master === null) return null;
+  const lateSinceMs = isLocalServer(state, master.server) ? state.pace.lateSinceMs : null;
+  const sinceMs = isRefusing(master) ? master.refusingSinceMs : lateSinceMs;
+  const isDue = sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
+  return isDue && canActOn(state, master.server) ? healthierSuccessor(state) : null;
 }
 
 /**
@@ -120,13 +118,12 @@ export function autoSwitchover(state: State): ServerId | null {
  * master that accepts no writes at all.
  */
 export function healthierSuccessor(state: State): ServerId | null {
-  if (isMasterFixed(state)) return null;
-  const master = state.record.groupState?.master;
-  const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
+  const master = masterHealth(state);
+  if (master === null || isMasterFixed(state)) return null;
   const isHealthier = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
     !wouldBeFull(state, server) &&
-    (isMasterRefusing || pastFailureOf(state, server) === null) &&
+    (isRefusing(master) || pastFailureOf(state, server) === null) &&
     isReachableByMajority(state, server) &&
     !isTooLate(state, localMonitorDelayMs(state, server));
   return successors(state).find(isHealthier) ?? null;
@@ -137,18 +134,9 @@ export function healthierSuccessor(state: State): ServerId | null {
  * a master with the same data.
  */
 function wouldBeFull(state: State, server: ServerId): boolean {
-  const master = state.record.groupState?.master;
-  const report = master === undefined ? null : healthOf(state, master).report;
+  const report = masterHealth(state)?.report;
   const limitBytes = healthOf(state, server).report?.memory?.limitBytes ?? Number.POSITIVE_INFINITY;
   return report?.refusal === 'memory-full' && limitBytes <= (report.memory?.usedBytes ?? 0);
-}
-
-/** Whether the master has needed automatic switchover for at least `downAfterMs`. */
-function needsSwitchover(state: State, master: ServerId): boolean {
-  const { refusingSinceMs } = healthOf(state, master);
-  const isLocalServer = localMonitorOf(state, master) === state.config.self;
-  const sinceMs = isRefusing(healthOf(state, master)) ? refusingSinceMs : isLocalServer ? state.pace.lateSinceMs : null;
-  return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
 
 /** The scheduling delay of the server's local monitor; 0 if that monitor is absent. */
@@ -171,11 +159,8 @@ export function sourceFor(state: State, server: ServerId): ServerId | null {
   const candidates = candidatesOf(state);
   const successor = candidates.find((candidate) => candidate.server === server);
   if (successor === undefined || neededWitnesses(state) > 0) return null;
-  const withLate = candidates.map((candidate) => {
-    const { isDown, fault, loadingSinceMs } = healthOf(state, candidate.server);
-    return { ...candidate, isReachable: !isDown && fault === null && loadingSinceMs === null };
-  });
-  const { highWaterMark } = rulesOf(state, { acceptLossBytes: 0 });
+  const withLate = candidates.map((each) => ({ ...each, isReachable: canReport(healthOf(state, each.server)) }));
+  const { highWaterMark } = rulesOf(state);
   const source = sourceAmong(candidates, successor, highWaterMark) ?? sourceAmong(withLate, successor, highWaterMark);
   return source?.server ?? null;
 }
@@ -189,7 +174,7 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
 /** Whether the server has lost data since it was chosen, and another server still has that data. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
   if (forcedTarget(state.record.groupState) === server) return false;
-  const { highWaterMark, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 }, state.config.maxLagBytes);
+  const { highWaterMark, maxLagBytes } = rulesOf(state, NO_LOSS, state.config.maxLagBytes);
   if (highWaterMark === null || position === null || position.offset >= highWaterMark.offset) return false;
   const isEmptied = sharedLineage(highWaterMark, position) === null;
   if (isEmptied && isWorthWaiting(state, highWaterMark, server)) return true;
@@ -242,15 +227,13 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   const candidates = candidatesOf(state);
   const candidate = candidates.find((each) => each.server === server);
   if (candidate === undefined) return { unfit: 'unreachable' };
-  return exclusion(candidate, rulesAmong(candidates, rulesOf(state, { acceptLossBytes: 0 })));
+  return exclusion(candidate, rulesAmong(candidates, rulesOf(state)));
 }
 
 /** Whether the server is within the maximum lag of both this monitor's high-water mark and a voter's. */
 export function isNearHighWaterMark(state: State, server: ServerId, voted: Position | null): boolean {
   const highWaterMark = furthest(state.record.highWaterMark, voted);
-  return (
-    missingBytes(healthOf(state, server).report, highWaterMark) <= rulesOf(state, { acceptLossBytes: 0 }).maxLagBytes
-  );
+  return missingBytes(healthOf(state, server).report, highWaterMark) <= rulesOf(state).maxLagBytes;
 }
 
 /** The eligibility of every server except the master. */
@@ -299,10 +282,9 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
  * count as down for lack of a lease.
  */
 export function presentMaster(state: State): ServerId | null {
-  const master = state.record.groupState?.master ?? null;
-  if (master === null || isUnusable(healthOf(state, master)) || !isAnswering(state, master)) return null;
-  const { report } = healthOf(state, master);
-  return report?.role === 'master' && !lacksData(state, report) ? master : null;
+  const master = masterHealth(state);
+  if (master === null || isUnusable(master) || !isAnswering(state, master.server)) return null;
+  return master.report?.role === 'master' && !lacksData(state, master.report) ? master.server : null;
 }
 
 /**
@@ -368,10 +350,7 @@ function candidatesOf(state: State): readonly Candidate[] {
 /** Whether the server's local monitor reports that it cannot act on it. */
 function isFaultyLocally(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
-  return (
-    localMonitor !== null &&
-    viewsOf(state, server).some(({ monitor, view }) => monitor === localMonitor && view.fault !== null)
-  );
+  return viewsOf(state, server).some(({ monitor, view }) => monitor === localMonitor && view.fault !== null);
 }
 
 /** Whether the local monitor is present and connected to enough voters to get a lease. */
@@ -401,7 +380,7 @@ function toleratedLagBytes(state: State): number {
   return serversOf(state).some(mayHaveAll) && presentMaster(state) === null ? 0 : allowedLagBytes(state);
 }
 
-function rulesOf(state: State, allowance: Allowance, lagBytes = toleratedLagBytes(state)): Rules {
+function rulesOf(state: State, allowance = NO_LOSS, lagBytes = toleratedLagBytes(state)): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
   const { highWaterMark } = (isChoosing ? state.votedHighWaterMark : null) ?? state.record;
   const allowedBytes = Math.max(lagBytes, allowance.acceptLossBytes);
@@ -422,7 +401,7 @@ function rulesOf(state: State, allowance: Allowance, lagBytes = toleratedLagByte
 function lacksWitnesses(state: State): boolean {
   const needed = neededWitnesses(state);
   if (needed === 0 || (presentMaster(state) !== null && !state.isOdown)) return false;
-  const hasData = (server: ServerId): boolean => (healthOf(state, server).report?.position ?? null) !== null;
+  const hasData = (server: ServerId): boolean => positionOf(state, server) !== null;
   const counts = (server: ServerId): boolean =>
     isAnswering(state, server) && hasData(server) && canBeFinal(state, server);
   return serversOf(state).filter(counts).length <= needed;

@@ -9,14 +9,24 @@ import { currentPause } from '../state/pause.js';
 import { emitEvent, type Peer, type State } from '../state/state.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 
+export interface SeenView {
+  readonly monitor: MonitorId;
+  readonly view: View;
+}
+
 /** How each monitor that is present sees the server; this monitor's own view comes first. */
-export function viewsOf(state: State, server: ServerId): readonly { monitor: MonitorId; view: View }[] {
+export function viewsOf(state: State, server: ServerId): readonly SeenView[] {
   const views = [{ monitor: state.config.self, view: viewOf(state, healthOf(state, server)) }];
   for (const [monitor, peer] of state.peers) {
     const view = isLive(state, peer) ? peer.heartbeat?.views.find((each) => each.server === server) : undefined;
     if (view !== undefined) views.push({ monitor, view });
   }
   return views;
+}
+
+/** The views in an order that is the same on all monitors. */
+export function sortedViews(state: State, server: ServerId): readonly SeenView[] {
+  return viewsOf(state, server).toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
 }
 
 /** Evidence of a server that responds but accepts no writes. `writeStop` says why it accepts none. */
@@ -28,7 +38,7 @@ export function isSuspected({ view: { evidence } }: { readonly view: View }): bo
 }
 
 /** Whether a quorum considers the server unavailable, and not merely fenced. */
-export function isLost(state: State, views: ReturnType<typeof viewsOf>): boolean {
+export function isLost(state: State, views: readonly SeenView[]): boolean {
   return (
     views.filter((each) => each.view.isDown && isSuspected(each) && hasSay(state, each.monitor)).length >=
     quorumOf(state)

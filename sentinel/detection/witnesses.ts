@@ -1,9 +1,9 @@
 // Ensures that a failover under synchronous replication loses no acknowledged write. README.md has the proof.
 
+import { masterHealth } from '../state/server-health.js';
 import { isLocalServer, serversOf, masterFence } from '../kernel/index.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { healthOf } from '../state/server-health.js';
 import { isUnderway, type State } from '../state/state.js';
 import { acknowledgementsOf } from './acknowledgements.js';
 
@@ -55,9 +55,7 @@ export function isFenceReported(state: State, epoch: Epoch): boolean {
  * witnesses are missing was then never acknowledged.
  */
 export function isCoveredBySync(state: State): boolean {
-  const master = state.record.groupState?.master;
-  if (master === undefined) return false;
-  const { isDown, report } = healthOf(state, master);
+  const { isDown = false, report = null } = masterHealth(state) ?? {};
   return isDown && report?.isSyncAssured === true && acknowledgementsOf(state).guaranteed > 0;
 }
 

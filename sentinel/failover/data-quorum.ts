@@ -10,7 +10,7 @@ import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Underway, Update } from '../state/leadership.js';
-import { healthOf, masterHealth } from '../state/server-health.js';
+import { masterHealth, positionOf } from '../state/server-health.js';
 import type { PendingRequest, State } from '../state/state.js';
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
@@ -74,7 +74,7 @@ function shortfall(state: State, server: ServerId, mark: Position | null): Outco
   const acknowledgements = acknowledgementsOf(state).required;
   const staying = serversOf(state).filter((each) => each !== server && each !== state.record.groupState?.master);
   const behind = staying.filter((each) => {
-    const position = healthOf(state, each).report?.position ?? null;
+    const position = positionOf(state, each);
     return mark === null || position === null || !isReachable(state, each) || lagBehind(mark, position) !== 0;
   });
   return staying.length - behind.length >= acknowledgements

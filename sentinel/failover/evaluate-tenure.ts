@@ -6,7 +6,6 @@ import { successors } from '../detection/successor.js';
 import { localVerdict, pastFailureOf } from '../detection/past-failures.js';
 import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterWritable } from '../fencing/master-writable.js';
-import { isUnusable } from '../lease/lease.js';
 import { needed } from '../members/members.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 import type { ServerId } from '../model/ids.js';
@@ -14,7 +13,7 @@ import type { Evidence } from '../model/message.js';
 import { STABLE_MS, isRepeated, noteCrash } from '../state/failures.js';
 import { currentPause } from '../state/pause.js';
 import { isDataReplaced } from '../state/restore.js';
-import { healthOf, stableMaster } from '../state/server-health.js';
+import { isUnusable, healthOf, stableMaster } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */

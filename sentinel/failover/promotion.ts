@@ -24,7 +24,7 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { leasableMaster, noteFailedFailover } from '../detection/busy-master.js';
 import { chooseSuccessor, isSeenPromoted } from '../detection/successor.js';
 import { proceed, proceedPromoting, commit, giveUp } from './underway.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, positionOf } from '../state/server-health.js';
 import { maybeReportLoss } from '../detection/high-water-mark.js';
 import { probeNow, withKnownAncestors } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/event.js';
@@ -54,7 +54,7 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
   emitEvent(state, { kind: 'serverPromoted', server: target });
   const position = withKnownAncestors(state, event.position);
   // PostgreSQL drops a partial record when it is promoted, so the earlier position counts too.
-  const before = healthOf(state, target).report?.position ?? null;
+  const before = positionOf(state, target);
   const isSame = before !== null && position !== null && sharedLineage(before, position) !== null;
   if (task.kind === 'failover') {
     includeSource(state, task.source);
@@ -74,7 +74,7 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
 function includeSource(state: State, source: ServerId | undefined): void {
   if (source === undefined) return;
   const known = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
-  state.votedHighWaterMark = { highWaterMark: furthest(known, healthOf(state, source).report?.position ?? null) };
+  state.votedHighWaterMark = { highWaterMark: furthest(known, positionOf(state, source)) };
 }
 
 /**

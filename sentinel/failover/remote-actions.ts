@@ -1,6 +1,7 @@
 // Delegates a leader's actions to each server's local monitor: every promotion, and the other actions for engines that
 // can only be controlled locally.
 
+import type { PendingAction } from '../state/leadership.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { isLocalServer, localMonitorOf, send, kernel } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
@@ -17,7 +18,6 @@ import type { ActionRefusal, AbortCause } from '../model/outcome.js';
 import { compareGroupStates } from '../model/group-state.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { linkTo } from '../state/liveness-state.js';
-import type { PendingAction } from '../state/remote-action-state.js';
 import { endAction } from './drive.js';
 import { awaitedAction } from './underway.js';
 import { emit, type State } from '../state/state.js';
@@ -59,13 +59,8 @@ function ask(state: State, action: DelegatedAction): readonly Effect[] {
   const withinMs = actionTimeoutMs(state, server);
   const repeat = { action, atMs: now + writeMs(state), beginByMs: now + withinMs };
   asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor, untilMs: now + 2 * withinMs, repeat });
-  return [
-    {
-      kind: 'send',
-      to: localMonitor,
-      message: { kind: 'actionRequest', epoch, seq: asked.seq, heard, withinMs, action },
-    },
-  ];
+  const message = { kind: 'actionRequest', epoch, seq: asked.seq, heard, withinMs, action } as const;
+  return [{ kind: 'send', to: localMonitor, message }];
 }
 
 /**

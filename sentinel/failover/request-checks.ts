@@ -7,7 +7,6 @@ import { impossibleMemberChange, invalidMemberChange, noopMemberChange } from '.
 import { isUnstoppable } from '../lease/disarm.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isUnusable } from '../lease/lease.js';
 import { hasQuorum, mutedReason, voterCounts } from '../members/members.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -16,7 +15,7 @@ import { isUnderway, type State } from '../state/state.js';
 import { isReachable, hasNoSuccessor, successors, whyUnfit } from '../detection/successor.js';
 import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../detection/force.js';
 import { isSameOrder, type Pause } from '../model/group-state.js';
-import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
+import { isUnusable, healthOf, stableMaster, masterHealth } from '../state/server-health.js';
 import { unchangedPause } from '../state/pause.js';
 import { isMasterFixed } from '../members/fixed-master.js';
 

@@ -1,5 +1,6 @@
 // Replies to operator requests, directly or through the monitor that forwarded them.
 
+import { clamp } from '../model/config.js';
 import { send } from '../kernel/index.js';
 import type { Task } from '../state/leadership.js';
 import type { MonitorId } from '../model/ids.js';
@@ -10,14 +11,10 @@ import { currentRestore } from '../state/restore.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, isUnderway, type State } from '../state/state.js';
 
-/** Allows a switchover several consensus rounds and time to catch up. */
+/** Allows a switchover several consensus rounds and time to catch up. `ts` times out after a minute. */
 export function requestTimeoutMs(state: State): number {
-  const { min, max } = REQUEST_TIMEOUTS_MS;
-  return Math.min(max, Math.max(min, 2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state)));
+  return clamp(2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state), 10_000, 50_000);
 }
-
-/** `ts` times out after a minute. */
-const REQUEST_TIMEOUTS_MS = { min: 10_000, max: 50_000 };
 
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
   state.requests.delete(id);

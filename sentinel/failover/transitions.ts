@@ -62,138 +62,111 @@ export interface Transition {
   readonly act: (state: State, leadership: Leadership, event: LeadershipEvent) => Leadership;
 }
 
-const UNCOMMITTED = [
-  'recording',
-  'confirming',
-  'fencing',
-  'preparing',
-  'holding',
-  'synchronizing',
-  'demoting',
-  'promoting',
-  'reverting',
-  'committing',
-] as const;
+const SUSPENDED = { suspended: [resign, ['idle'], 'this monitor was suspended, and another may have led'] } as const;
+const DEPOSED = 'this monitor has promised a higher epoch, or can no longer lead';
+const INTERRUPTED = { deposed: [abandonTask, ['idle'], DEPOSED], ...SUSPENDED } as const;
 
-export const TRANSITIONS: readonly Transition[] = [
-  row('idle', 'leaderNeeded', ['looking'], { why: 'the group needs a leader and nobody leads', act: startLooking }),
-  row('leading', 'leaderNeeded', ['looking'], {
-    why: 'the group needs an election, even under the current leader',
-    act: startLooking,
-  }),
-  row('leading', 'amendmentDue', ['recording', 'leading'], {
-    why: 'the group state must follow a setting or the watchdog, and the leader holds the lease',
-    act: beginAmendment,
-  }),
-  row('looking', 'leaderNeeded', ['looking'], { why: 'the cause has changed', act: startLooking }),
-  row('looking', 'cancelled', ['idle'], { why: 'the cause is gone, or another monitor takes over', act: becomeIdle }),
-  row('looking', 'campaignDue', ['campaigning'], {
-    why: 'all positions are known, and it is this monitor’s turn',
-    act: stand,
-  }),
-  row('idle', 'requested', ['campaigning'], { why: 'an operator requests a change', act: campaignForRequest }),
-  row('looking', 'requested', ['campaigning'], {
-    why: 'an operator requests a change that no monitor makes by itself',
-    act: campaignForRequest,
-  }),
-  row('leading', 'requested', ['recording', 'leading', 'campaigning'], {
-    why: 'an operator asks the current leader for a change',
-    act: serveRequest,
-  }),
-  row('campaigning', 'elected', ['recording', 'reverting', 'leading'], {
-    why: 'a majority voted for this monitor',
-    act: onElected,
-  }),
-  row('campaigning', 'resendDue', ['campaigning'], {
-    why: 'enough voters are about to vote: ask them again',
-    act: requestVotes,
-  }),
-  row('campaigning', 'notElected', ['idle'], {
-    why: 'this monitor cannot get a majority in this epoch',
-    act: loseElection,
-  }),
-  row('campaigning', 'deposed', ['idle'], {
-    why: 'this monitor has promised a higher epoch, has learned of other voters, or can no longer lead',
-    act: becomeIdle,
-  }),
-  row('leading', 'deposed', ['idle'], {
-    why: 'this monitor has promised a higher epoch, or can no longer lead',
-    act: becomeIdle,
-  }),
-  row('recording', 'resendDue', ['recording'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
-  row('recording', 'recorded', ['promoting', 'confirming', 'preparing', 'committing', 'leading'], {
-    why: 'a majority has the plan on disk',
-    act: afterRecording,
-  }),
-  row('recording', 'timeout', ['recording', 'idle'], {
-    why: 'no majority stored the plan in time, or a removal did not get its data quorum',
-    act: abandonPlan,
-  }),
-  row('confirming', 'fenced', ['promoting'], {
-    why: 'the lost master’s local monitor has confirmed its fence',
-    act: proceedPromoting,
-  }),
-  row('confirming', 'timeout', ['fencing', 'idle'], {
-    why: 'no fence is confirmed, so the host is powered off; without a power fence, nobody is promoted',
-    act: onFenceUnconfirmed,
-  }),
-  row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
-  row('fencing', 'failed', ['idle'], { why: 'the host could not be powered off', act: onPowerFenceFailed }),
-  row('fencing', 'requested', ['campaigning'], { why: 'an operator forces the promotion', act: campaignForRequest }),
-  row('preparing', 'streaming', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
-  row('preparing', 'timeout', ['reverting'], { why: 'the successor is too far behind', act: rollBackLate }),
-  row('preparing', 'failed', ['reverting'], { why: 'the master is down', act: rollBack }),
-  row('holding', 'done', ['synchronizing'], { why: 'the master holds back new writes', act: onHeld }),
-  row('holding', 'failed', ['reverting'], { why: 'the master cannot hold back its writes', act: rollBack }),
-  row('synchronizing', 'caughtUp', ['demoting'], { why: 'the successor has caught up', act: demote }),
-  row('synchronizing', 'timeout', ['reverting'], { why: 'the successor did not catch up in time', act: rollBackLate }),
-  row('synchronizing', 'failed', ['reverting'], {
-    why: 'the master is down, or no monitor can promote the successor',
-    act: rollBack,
-  }),
-  row('demoting', 'done', ['promoting', 'reverting'], {
-    why: 'the old master accepts no more writes; or it may have, after its hold expired',
-    act: onDemoted,
-  }),
-  row('demoting', 'failed', ['reverting'], { why: 'the old master could not be demoted', act: rollBack }),
-  row('promoting', 'done', ['committing'], { why: 'the successor reports that it is the master', act: onPromoted }),
-  row('promoting', 'failed', ['promoting', 'committing', 'recording', 'reverting', 'idle'], {
-    why: 'the promotion is retried, or the next replica is promoted; or the promotion timed out but succeeded',
-    act: onPromotionFailed,
-  }),
-  row('promoting', 'timeout', ['reverting'], {
-    why: 'the virtual addresses are still on the old master’s host, so no other server may become master',
-    act: rollBackUnreleased,
-  }),
-  row('reverting', 'done', ['committing'], { why: 'the old master is the master again', act: onRolledBack }),
-  row('reverting', 'failed', ['reverting', 'committing', 'recording', 'idle'], {
-    why: 'the rollback is retried; or the old master has kept its role; or it is lost, and another server is promoted',
-    act: onRollbackFailed,
-  }),
-  row('committing', 'resendDue', ['committing'], { why: 'no majority has acknowledged yet: resend', act: writeAgain }),
-  row('committing', 'recorded', ['activating', 'committing'], {
-    why: 'a majority has the new group state on disk; a fixed master then gets the sole vote',
-    act: awaitActivation,
-  }),
-  row('activating', 'writable', ['leading'], { why: 'the master accepts writes', act: finish }),
-  row('activating', 'timeout', ['leading'], {
-    why: 'the master does not accept writes yet: its local monitor will unfence it',
-    act: finish,
-  }),
-  row('activating', 'deposed', ['idle'], {
-    why: 'another monitor leads, but the change is committed',
-    act: finishDeposed,
-  }),
-  ...UNCOMMITTED.map((from) =>
-    row(from, 'deposed', ['idle'], {
-      why: 'this monitor has promised a higher epoch, or can no longer lead',
-      act: abandonTask,
-    }),
-  ),
-  ...(['looking', 'campaigning', 'leading', ...UNCOMMITTED, 'activating'] as const).map((from) =>
-    row(from, 'suspended', ['idle'], { why: 'this monitor was suspended, and another may have led', act: resign }),
-  ),
-];
+/** For each state and event: the action, the states to which it may lead, and the reason. */
+const TABLE: { readonly [S in LeadershipState]: { readonly [K in LeadershipEvent['kind']]?: Row<In<S>, On<K>> } } = {
+  idle: {
+    leaderNeeded: [startLooking, ['looking'], 'the group needs a leader and nobody leads'],
+    requested: [campaignForRequest, ['campaigning'], 'an operator requests a change'],
+  },
+  leading: {
+    leaderNeeded: [startLooking, ['looking'], 'the group needs an election, even under the current leader'],
+    amendmentDue: [beginAmendment, ['recording', 'leading'], 'a setting or the watchdog has changed'],
+    requested: [serveRequest, ['recording', 'leading', 'campaigning'], 'an operator requests a change'],
+    deposed: [becomeIdle, ['idle'], DEPOSED],
+    ...SUSPENDED,
+  },
+  looking: {
+    leaderNeeded: [startLooking, ['looking'], 'the cause has changed'],
+    cancelled: [becomeIdle, ['idle'], 'the cause is gone, or another monitor takes over'],
+    campaignDue: [stand, ['campaigning'], 'all positions are known, and it is this monitor’s turn'],
+    requested: [campaignForRequest, ['campaigning'], 'an operator requests a change that no monitor makes by itself'],
+    ...SUSPENDED,
+  },
+  campaigning: {
+    elected: [onElected, ['recording', 'reverting', 'leading'], 'a majority voted for this monitor'],
+    resendDue: [requestVotes, ['campaigning'], 'enough voters are about to vote: ask them again'],
+    notElected: [loseElection, ['idle'], 'this monitor cannot get a majority in this epoch'],
+    deposed: [becomeIdle, ['idle'], 'the epoch is over, the voters have changed, or this monitor cannot lead'],
+    ...SUSPENDED,
+  },
+  recording: {
+    resendDue: [writeAgain, ['recording'], 'no majority has acknowledged yet: resend'],
+    recorded: [afterRecording, ['promoting', 'confirming', 'preparing', 'committing', 'leading'], 'the plan is stored'],
+    timeout: [abandonPlan, ['recording', 'idle'], 'the plan is not stored in time, or lacks its data quorum'],
+    ...INTERRUPTED,
+  },
+  confirming: {
+    fenced: [proceedPromoting, ['promoting'], 'the lost master’s local monitor has confirmed its fence'],
+    timeout: [onFenceUnconfirmed, ['fencing', 'idle'], 'no fence is confirmed, so only a power fence can go on'],
+    ...INTERRUPTED,
+  },
+  fencing: {
+    done: [onPoweredOff, ['promoting'], 'the host of the lost master is off'],
+    failed: [onPowerFenceFailed, ['idle'], 'the host could not be powered off'],
+    requested: [campaignForRequest, ['campaigning'], 'an operator forces the promotion'],
+    ...INTERRUPTED,
+  },
+  preparing: {
+    streaming: [hold, ['holding'], 'the successor receives the stream of writes'],
+    timeout: [rollBackLate, ['reverting'], 'the successor is too far behind'],
+    failed: [rollBack, ['reverting'], 'the master is down'],
+    ...INTERRUPTED,
+  },
+  holding: {
+    done: [onHeld, ['synchronizing'], 'the master holds back new writes'],
+    failed: [rollBack, ['reverting'], 'the master cannot hold back its writes'],
+    ...INTERRUPTED,
+  },
+  synchronizing: {
+    caughtUp: [demote, ['demoting'], 'the successor has caught up'],
+    timeout: [rollBackLate, ['reverting'], 'the successor did not catch up in time'],
+    failed: [rollBack, ['reverting'], 'the master is down, or no monitor can promote the successor'],
+    ...INTERRUPTED,
+  },
+  demoting: {
+    done: [onDemoted, ['promoting', 'reverting'], 'the old master is a replica, but its hold may have expired'],
+    failed: [rollBack, ['reverting'], 'the old master could not be demoted'],
+    ...INTERRUPTED,
+  },
+  promoting: {
+    done: [onPromoted, ['committing'], 'the successor reports that it is the master'],
+    failed: [
+      onPromotionFailed,
+      ['promoting', 'committing', 'recording', 'reverting', 'idle'],
+      'the promotion is retried, or the next replica is promoted; or the promotion timed out but succeeded',
+    ],
+    timeout: [rollBackUnreleased, ['reverting'], 'the virtual addresses are still on the old master’s host'],
+    ...INTERRUPTED,
+  },
+  reverting: {
+    done: [onRolledBack, ['committing'], 'the old master is the master again'],
+    failed: [
+      onRollbackFailed,
+      ['reverting', 'committing', 'recording', 'idle'],
+      'the rollback is retried; or the old master has kept its role; or it is lost, and another server is promoted',
+    ],
+    ...INTERRUPTED,
+  },
+  committing: {
+    resendDue: [writeAgain, ['committing'], 'no majority has acknowledged yet: resend'],
+    recorded: [awaitActivation, ['activating', 'committing'], 'the result is stored; a sole voter is named next'],
+    ...INTERRUPTED,
+  },
+  activating: {
+    writable: [finish, ['leading'], 'the master accepts writes'],
+    timeout: [finish, ['leading'], 'the master does not accept writes yet: its local monitor will unfence it'],
+    deposed: [finishDeposed, ['idle'], 'another monitor leads, but the change is committed'],
+    ...SUSPENDED,
+  },
+};
+
+export const TRANSITIONS: readonly Transition[] = Object.entries(TABLE).flatMap(([from, rows]) =>
+  Object.entries(rows).map(([on, [act, to, why]]) => ({ from, on, to, why, act }) as Transition),
+);
 
 /** Takes the transition for an event. An event without a transition in the current state is ignored. */
 export function fire(state: State, event: LeadershipEvent): Transition | null {
@@ -217,15 +190,11 @@ type In<S extends LeadershipState> = S extends Underway['state']
   ? Underway<S extends keyof TaskIn ? TaskIn[S] : Task>
   : Extract<Leadership, { readonly state: S }>;
 type On<K extends LeadershipEvent['kind']> = LeadershipEvent & { readonly kind: K };
-
-function row<S extends LeadershipState, K extends LeadershipEvent['kind']>(
-  from: S,
-  on: K,
+type Row<From, Event> = readonly [
+  act: (state: State, leadership: From, event: Event) => Leadership,
   to: readonly LeadershipState[],
-  { why, act }: { why: string; act: (state: State, leadership: In<S>, event: On<K>) => Leadership },
-): Transition {
-  return { from, on, to, why, act: (state, leadership, event) => act(state, leadership as In<S>, event as On<K>) };
-}
+  why: string,
+];
 
 function startLooking(state: State, _leadership: Leadership, event: On<'leaderNeeded'>): Looking {
   state.votedHighWaterMark = null;

@@ -1,5 +1,6 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
+import { Guard } from '../state/master.js';
 import { isDue } from '../state/timers.js';
 import {
   localMaster,
@@ -14,12 +15,11 @@ import { isDataReplaced } from '../state/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
 import { countLinked } from './master-writable.js';
 import { awaitsDisarm, isDisarmed, wantsDisarm } from '../lease/disarm.js';
-import { holdsLease, isUnusable, isAcquiringLease } from '../lease/lease.js';
+import { holdsLease, isAcquiringLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
-import { newGuard, withLastResort, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters } from '../members/members.js';
 import { noteResyncs, waivedReplicas } from './waived-replicas.js';
 import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
@@ -31,7 +31,7 @@ import { shouldAbandon } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { healthOf } from '../state/server-health.js';
+import { isUnusable, healthOf } from '../state/server-health.js';
 
 /** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };
@@ -121,26 +121,30 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   const { isDone } = result;
   const hasEnded = state.fence.state !== before;
   if (action === 'fence' && result.isDone) noteLastResort(state, server, result.process ?? null);
-  if (action === 'wake' && !isDone) state.guard = withLastResort(state.guard, 'suspended');
+  if (action === 'wake' && !isDone) setLastResort(state, 'suspended');
   if (action === 'fence' && hasEnded) {
-    state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
+    state.guard.failures = isDone ? 0 : state.guard.failures + 1;
     if (isDone) emitEvent(state, { kind: 'serverFenced', server });
   }
   if (action === 'unfence' && hasEnded) {
-    state.guard = { ...state.guard, obstacle: unfenceErrorIn(result) };
+    state.guard.obstacle = result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
     noteUnfenceResult(state, server, result);
     // A successful unfence proves that the server has restarted since it refused connections.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) emitEvent(state, { kind: 'serverUnfenced', server });
-  } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, minReplicas: null };
+  } else if (action === 'unfence' && !isDone) state.guard.minReplicas = null;
 }
 
 function noteLastResort(state: State, server: ServerId, process: Guard['process']): void {
   if (process === state.guard.process || state.guard.process === 'killed') return;
-  state.guard = withLastResort(state.guard, process);
+  setLastResort(state, process);
   state.isHeartbeatDue = true;
   if (process !== null) emitEvent(state, { kind: process === 'killed' ? 'serverKilled' : 'serverSuspended', server });
+}
+
+function setLastResort({ guard }: State, process: Guard['process']): void {
+  Object.assign(guard, { process, hasFailoverFailed: false });
 }
 
 /** A suspended server may run again under a lease, or to finish its shutdown. */
@@ -153,7 +157,7 @@ function shouldWake(state: State, server: ServerId): boolean {
 /** The silence of a suspended server says nothing about it. */
 function maybeWake(state: State, server: ServerId): void {
   if (isResting(state, GUARD_RETRY_MS)) return;
-  state.guard = withLastResort(state.guard, null);
+  setLastResort(state, null);
   kernel.distrustFence(state, 'unknown', state.now);
   forgetSilence(healthOf(state, server), state.now);
   emit(state, { kind: 'wake', server });
@@ -172,10 +176,6 @@ function noteUnfenceResult(state: State, server: ServerId, result: ActionResult)
   const isLasting = isRepeated(tenure.unfenceFailures, now - Math.max(config.downAfterMs, config.lease.lengthMs));
   if (result.isDone) state.lastingUnfenceFailure = null;
   else if (isLasting) state.lastingUnfenceFailure = { reason: result.reason, atMs: now };
-}
-
-function unfenceErrorIn(result: ActionResult): Obstacle | null {
-  return result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
 }
 
 /** A lease is not enough: the server must also report the master role and have the master's data. */
@@ -203,7 +203,7 @@ function maybeUnfence(state: State, server: ServerId): void {
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.tenure.unfenceFailures) && isResting(state, GUARD_RETRY_MS)) return;
   if (isDataInDoubt(state, server)) return;
-  state.guard = { ...state.guard, minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) };
+  Object.assign(state.guard, { minReplicas: requiredReplicas(state), waivedReplicas: waivedReplicas(state) });
   kernel.unfence(state, takeToken(state));
 }
 
@@ -235,7 +235,7 @@ function maybeAdjust(state: State, server: ServerId): void {
   const isMore = guard.minReplicas !== null && min > guard.minReplicas && guard.waivedReplicas === 0;
   if (isMore && unmanagedReplicasOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < min)
     return;
-  state.guard = { ...guard, minReplicas: min, waivedReplicas: waivedReplicas(state), adjustedAtMs: now };
+  Object.assign(guard, { minReplicas: min, waivedReplicas: waivedReplicas(state), adjustedAtMs: now });
   kernel.unfence(state, {});
 }
 
@@ -369,11 +369,11 @@ function noteProcess(state: State, server: ServerId): void {
   const isOver = isGone(state, server) || (answeredAtMs ?? 0) > state.fence.sinceMs + GUARD_RETRY_MS;
   // Another program has continued or ended the process.
   if (state.guard.process === 'suspended' && state.fence.state === 'fenced' && isOver) {
-    state.guard = withLastResort(state.guard, null);
+    setLastResort(state, null);
     kernel.distrustFence(state, 'unknown', state.now);
   }
   const instance = healthOf(state, server).report?.instance ?? null;
   if (instance === null || instance === state.guard.instance || healthOf(state, server).refusals > 0) return;
   kernel.distrustFence(state, 'unknown', state.guard.instance === null ? state.fence.sinceMs : state.now);
-  state.guard = { ...newGuard(), instance };
+  state.guard = Object.assign(new Guard(), { instance });
 }

@@ -1,10 +1,9 @@
 // Keeps the virtual addresses on the writable master's host, and on no other.
 
-import { startTimer, isDue } from '../state/timers.js';
+import { startTimer, isDue, NEVER } from '../state/timers.js';
 import { isLocalServer, localServer, localMaster } from '../kernel/index.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
 import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
@@ -27,7 +26,7 @@ export function reconcileVirtualAddress(state: State): void {
   if (address.state === 'free' || address.state === 'releasing') return;
   if (address.state === 'unknown' && (isLeftAlone(state) || !isDue(state, 'virtualAddress', address.retryAtMs))) return;
   if (!isRuleOn(state.config, 'release-address')) return;
-  become(state, { state: 'releasing' });
+  address.state = 'releasing';
   emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
 }
 
@@ -43,7 +42,7 @@ function noteExpected(state: State): void {
   const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
   const isExpected = isTarget || state.fence.state === 'unfencing';
   if (isExpected === state.virtualAddress.isExpected) return;
-  state.virtualAddress = { ...state.virtualAddress, isExpected };
+  state.virtualAddress.isExpected = isExpected;
   if (isExpected) emit(state, { kind: 'prepareVirtualAddress' });
 }
 
@@ -58,11 +57,10 @@ export function onVirtualAddressMoved(
   if (address.state !== 'releasing') return;
   if (result.isDone) {
     if (address.untilMs > Number.NEGATIVE_INFINITY) emitEvent(state, { kind: 'addressReleased' });
-    const { incident, doubt, isExpected } = address;
-    state.virtualAddress = { ...newVirtualAddressHold(false, state.now), incident, doubt, isExpected };
+    Object.assign(address, { state: 'free', untilMs: NEVER, problem: null });
     return;
   }
-  become(state, { state: 'unknown', retryAtMs: state.now + RELEASE_RETRY_MS });
+  Object.assign(address, { state: 'unknown', retryAtMs: state.now + RELEASE_RETRY_MS });
   noteProblem(state, result.reason);
 }
 
@@ -105,8 +103,8 @@ function maybeClaim(state: State): void {
   if (address.state === 'releasing') return;
   const isBegun = address.state === 'claiming' || address.state === 'held';
   if (isBegun && untilMs < address.untilMs + stepMs) return;
-  if (!isBegun) become(state, { state: 'claiming' });
-  state.virtualAddress = { ...state.virtualAddress, untilMs };
+  if (!isBegun) address.state = 'claiming';
+  state.virtualAddress.untilMs = untilMs;
   emit(state, { kind: 'claimVirtualAddress', untilMs, timeoutMs: state.config.actionTimeoutMs });
 }
 
@@ -115,13 +113,13 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
   if (address.state !== 'claiming' && address.state !== 'held') return;
   if (result.isDone) {
     if (address.state === 'held') return;
-    become(state, { state: 'held', problem: null });
+    Object.assign(address, { state: 'held', problem: null });
     state.isHeartbeatDue = true;
     emitEvent(state, { kind: 'addressAcquired' });
     return;
   }
   // Some of the addresses may have been assigned anyway. The next claim retries the missing ones.
-  if (address.state === 'held') become(state, { state: 'claiming' });
+  if (address.state === 'held') address.state = 'claiming';
   noteProblem(state, result.reason);
 }
 
@@ -135,18 +133,14 @@ function isLeftAlone(state: State): boolean {
 
 function noteProblem(state: State, reason: string): void {
   if (state.virtualAddress.problem === reason) return;
-  state.virtualAddress = { ...state.virtualAddress, problem: reason };
+  state.virtualAddress.problem = reason;
   state.isHeartbeatDue = true;
   emitEvent(state, { kind: 'addressError', text: reason });
 }
 
-function become(state: State, change: Partial<VirtualAddressHold> & Pick<VirtualAddressHold, 'state'>): void {
-  state.virtualAddress = { ...state.virtualAddress, ...change, sinceMs: state.now };
-}
-
 /** Records that another machine or program has interfered with an address of this group. */
 export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {
-  state.virtualAddress = { ...state.virtualAddress, incident: { text, atMs: state.now } };
+  state.virtualAddress.incident = { text, atMs: state.now };
   state.isHeartbeatDue = true;
   emitEvent(state, { kind, text });
 }
@@ -163,7 +157,7 @@ interface AddressIncident {
  */
 export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
-  state.virtualAddress = { ...state.virtualAddress, doubt: text };
+  state.virtualAddress.doubt = text;
   state.isHeartbeatDue = true;
   if (localServer(state) === null) return;
   emitEvent(state, text === null ? { kind: 'addressWarningCleared' } : { kind: 'addressWarning', text });
@@ -187,5 +181,6 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
 
 /** Whether this host has released all virtual addresses, so that another may claim them. */
 export function isVirtualAddressFree(state: State): boolean {
-  return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
+  const { config, virtualAddress } = state;
+  return !config.hasVirtualAddress || virtualAddress.state === 'free' || !isRuleOn(config, 'release-address');
 }

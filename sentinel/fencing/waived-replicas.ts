@@ -6,8 +6,7 @@ import { viewsOf } from '../detection/verdict.js';
 import { minReplicas } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
-import type { ServerHealth } from '../state/detector.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, type ServerHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /**

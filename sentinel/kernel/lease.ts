@@ -26,8 +26,8 @@ export function requestLease(kernel: Kernel, seq: number, length: LeaseLength): 
   const promiseMs = lengthMs + (length.stopMs ?? 0);
   noteLength(kernel, promiseMs);
   lease.seq = seq;
-  lease.request = { ...terms, groupState };
-  lease.asked.set(seq, { ...terms, atMs: now });
+  lease.request = { groupState, ...terms };
+  lease.asked.set(seq, { atMs: now, ...terms });
   for (const [older, asked] of lease.asked) {
     if (now < asked.atMs + asked.lengthMs) break;
     lease.asked.delete(older);

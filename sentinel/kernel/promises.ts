@@ -81,7 +81,7 @@ export function promise(kernel: Kernel, terms: Terms): void {
   // A local monitor that asks for a shorter lease than before still relies on the earlier promise, also under a new
   // group state.
   const untilMs = Math.max(now + lengthMs, before?.localMonitor === localMonitor ? before.untilMs : now);
-  promises.given = { ...terms, sinceMs: isRenewal ? before.sinceMs : now, untilMs };
+  promises.given = { sinceMs: isRenewal ? before.sinceMs : now, untilMs, ...terms };
 }
 
 function isGiven(kernel: KernelView, terms: Terms): boolean {

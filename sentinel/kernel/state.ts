@@ -191,7 +191,7 @@ export function createKernel(
   const owedUntilMs = now + (record?.longestLeaseMs ?? promiseMs(config));
   const never = Number.NEGATIVE_INFINITY;
   const votes = { term: null, written: null, fenceWord: null };
-  const asked = { request: null, seq: 0, asked: new Map() };
+  const promised = { grants: new Map(), renewals: 0, promisedUntilMs: new Map(), heldUntilMs: never };
   return {
     startedAtMs: now,
     now,
@@ -202,7 +202,7 @@ export function createKernel(
     isRecovering: record === null,
     ...votes,
     promises: { owedUntilMs, recent: { sinceMs: now, maxMs: 0 }, given: null, grantedSeq: new Map(), earlier: [] },
-    lease: { ...asked, grants: new Map(), renewals: 0, promisedUntilMs: new Map(), heldUntilMs: never },
+    lease: { request: null, seq: 0, asked: new Map(), ...promised },
     fence: { state: 'unknown', sinceMs: now, mayBeOpen: true, watchdog: 'unknown', pending: { fence: 0, unfence: 0 } },
     localMonitors: { source: null, byServer: new Map(), own: null },
     effects: [],

@@ -2,14 +2,13 @@
 
 import { isDue } from '../state/timers.js';
 import { isEnough, localMaster, canPromise, abstainsUntilMs, kernel } from '../kernel/index.js';
-import type { ServerHealth } from '../state/detector.js';
 import type { LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import { requestedLengthMs } from './lease-length.js';
 import { isPresent } from '../members/members.js';
 import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import { maxLateMs } from '../members/pace.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf, type ServerHealth } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import type { GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
@@ -77,11 +76,6 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
   const promisedBy = (voter: MonitorId): number =>
     voter === state.config.self ? state.record.promised : (state.peers.get(voter)?.heartbeat?.promised ?? 0);
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
-}
-
-/** Whether the server is down for a reason other than a fence. A fenced master is healthy: it only needs a lease. */
-export function isUnusable({ isDown, evidence }: ServerHealth): boolean {
-  return isDown && evidence !== 'fenced';
 }
 
 export function onLeased(state: State, from: MonitorId, reply: Extract<Message, { kind: 'leased' }>): void {

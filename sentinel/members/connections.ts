@@ -1,33 +1,16 @@
 // Decides which monitors to stay connected to and which servers to probe.
 
+import { missedAtMs } from './members.js';
 import { spacingMs } from '../state/liveness-state.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { isMember, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { emit, type Peer, type State } from '../state/state.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import { emit, Peer, emitEvent, type State } from '../state/state.js';
 
 /** How long to stay connected to a joining member. Longer than the request may take. */
 const JOIN_TIMEOUT_MS = 15_000;
 
 const MAX_JOINING = 8;
-
-export function newPeer(): Peer {
-  return {
-    isLinked: false,
-    hasClosed: false,
-    linkChangedAtMs: null,
-    heardAtMs: null,
-    missedAtMs: null,
-    heartbeat: null,
-    heartbeatAtMs: null,
-    standing: null,
-    claimed: null,
-    isIgnored: false,
-    durableEpoch: 0 as Epoch,
-    goneAtMs: null,
-    sentVersion: null,
-  };
-}
 
 /**
  * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which
@@ -45,6 +28,25 @@ export function reconcileConnections(state: State): void {
   if (connections.groupState === record.groupState && !connections.isStale) return;
   Object.assign(connections, { groupState: record.groupState, isStale: false });
   reconcileLinks(state, wantedPeers(state));
+}
+
+export function onLinked(state: State, monitor: MonitorId): void {
+  if (!isMember(state, monitor) && !state.peers.has(monitor)) return;
+  const linked = { isLinked: true, hasClosed: false, linkChangedAtMs: state.now, sentVersion: null };
+  state.peers.set(monitor, Object.assign(state.peers.get(monitor) ?? new Peer(), linked));
+  state.isHeartbeatDue = true;
+}
+
+/** A closed link is the earliest sign that a monitor has exited. If it was the leader, stop waiting for it. */
+export function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
+  const peer = state.peers.get(monitor);
+  if (peer === undefined) return;
+  const { heartbeat, durableEpoch } = peer;
+  const times = { linkChangedAtMs: state.now, missedAtMs: Math.min(state.now, missedAtMs(state, monitor)) };
+  state.peers.set(monitor, Object.assign(new Peer(), { heartbeat, durableEpoch, hasClosed: isClosed }, times));
+  emitEvent(state, { kind: 'monitorDisconnected', monitor });
+  const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
+  if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);
 }
 
 /** Connects to a monitor that is being added. */
@@ -108,7 +110,7 @@ function wantedPeers(state: State): Map<MonitorId, boolean> {
 function reconcileLinks(state: State, wanted: ReadonlyMap<MonitorId, boolean>): void {
   const { connections, peers } = state;
   for (const [peer, isFormer] of wanted) {
-    if (!peers.has(peer)) peers.set(peer, newPeer());
+    if (!peers.has(peer)) peers.set(peer, new Peer());
     if (connections.wanted.get(peer) !== isFormer) emit(state, { kind: 'link', peer, isFormer });
     connections.wanted.set(peer, isFormer);
   }

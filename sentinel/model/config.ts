@@ -90,76 +90,54 @@ export interface LeaseLength {
   readonly stopMs?: number;
 }
 
-export interface Periods {
-  /** The probe interval for remote servers, and for all servers while the group sleeps. */
-  readonly probeMs: number;
-  /** The probe interval for the local server while the group is awake: shorter, but at least 100 ms. */
-  readonly localProbeMs: number;
-  /** Minimum interval between two refused connections that prove a remote server is down. */
-  readonly refusalGapMs: number;
-  /** How old a report may become at rest; until then a ping is enough. */
-  readonly reportMs: number;
-  /** The heartbeat interval at rest, and while this monitor leads a change. */
-  readonly heartbeatMs: number;
-  readonly busyHeartbeatMs: number;
-  /** A peer that was not heard for this long is not counted as present. */
-  readonly livenessMs: number;
-  /** The stagger between successive candidates. */
-  readonly candidateStepMs: number;
-  /** How long to wait for positions before the candidates are ranked without the missing ones. */
-  readonly positionWaitMs: number;
-  /** How long an election may take. */
-  readonly electionMs: number;
-  /** How long the other monitors wait for a silent leader. */
-  readonly leaderTimeoutMs: number;
-  /** How long a write of the group state may take before it is sent again. */
-  readonly writeMs: number;
-  /** How long to wait after an attempt that could not succeed. */
-  readonly retryMs: number;
-  /** How long a server may differ from the group state before it is corrected. */
-  readonly graceMs: number;
-  /** A longer gap between steps means that this process was suspended. */
-  readonly tiltTriggerMs: number;
-  /** The probe interval while a switchover waits for its successor. */
-  readonly catchUpProbeMs: number;
-  /** How long before the lease expires fencing starts. */
-  readonly fenceLeadMs: number;
-  /** How early a periodic task may run, to share a wake-up with another. */
-  readonly slackMs: number;
-  /** Maximum interval between the ticks of a group that is awake, for work that has no deadline of its own. */
-  readonly tickMs: number;
-  /** Minimum interval between writes of the high-water mark. */
-  readonly highWaterMarkMs: number;
-}
+export type Periods = Readonly<ReturnType<typeof periodsOf>>;
 
-export function periodsOf(config: CoreConfig): Periods {
+export function periodsOf(config: CoreConfig) {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
   const lengthMs = config.lease.lengthMs || config.downAfterMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
-  const localProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
-  // Half the tilt threshold, so that a slight delay does not trigger it.
-  const tickMs = Math.min(250, tiltTriggerMs / 2);
   return {
+    /** The probe interval for remote servers, and for all servers while the group sleeps. */
     probeMs,
-    localProbeMs,
+    /** The probe interval for the local server while the group is awake: shorter, but at least 100 ms. */
+    localProbeMs: Math.max(100, probeMs / (config.localProbeFactor ?? 10)),
+    /** Minimum interval between two refused connections that prove a remote server is down. */
     refusalGapMs: 100,
+    /** How long a probe may take on a fast network. */
+    probeTimeoutMs: clamp(config.downAfterMs, 300, 3000),
+    /** How old a report may become at rest; until then a ping is enough. */
     reportMs: Math.max(probeMs, Math.min(1000, config.downAfterMs)),
+    /** The heartbeat interval at rest, and while this monitor leads a change. */
     heartbeatMs,
     busyHeartbeatMs: Math.min(heartbeatMs, 100),
+    /** A peer that was not heard for this long is not counted as present. */
     livenessMs: 3 * heartbeatMs,
+    /** The stagger between successive candidates. */
     candidateStepMs: 150,
+    /** How long to wait for positions before the candidates are ranked without the missing ones. */
     positionWaitMs: 60,
+    /** How long an election may take. */
     electionMs: 400,
+    /** How long the other monitors wait for a silent leader. */
     leaderTimeoutMs: 400,
+    /** How long a write of the group state may take before it is sent again. */
     writeMs: 300,
+    /** How long to wait after an attempt that could not succeed. */
     retryMs: 1000,
+    /** How long a server may differ from the group state before it is corrected. */
     graceMs: 500,
+    /** A longer gap between steps means that this process was suspended. */
     tiltTriggerMs,
+    /** The probe interval while a switchover waits for its successor. */
     catchUpProbeMs: 4,
+    /** How long before the lease expires fencing starts. */
     fenceLeadMs: lengthMs / 5,
+    /** How early a periodic task may run, to share a wake-up with another. */
     slackMs: 25,
-    tickMs,
+    /** Maximum interval between the ticks of a group that is awake. A slightly late one must not trigger tilt. */
+    tickMs: Math.min(250, tiltTriggerMs / 2),
+    /** Minimum interval between writes of the high-water mark. */
     highWaterMarkMs: 1000,
   };
 }

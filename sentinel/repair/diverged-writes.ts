@@ -8,7 +8,7 @@ import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
-import { healthOf, isDiscardable } from '../state/server-health.js';
+import { healthOf, isDiscardable, positionOf } from '../state/server-health.js';
 
 export const SAVE_RETRY_MS = 10_000;
 
@@ -120,7 +120,7 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
  */
 function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
   if (report.role === 'replica') return !hasOwnWrites(state, server, master);
-  const reference = healthOf(state, master).report?.position ?? null;
+  const reference = positionOf(state, master);
   if (report.position === null || reference === null) return false;
   if (!isLocalServer(state, server) && report.isFenced !== true) return false;
   return forkOf(reference, report.position)?.bytes === 0;
@@ -130,6 +130,6 @@ function begin(state: State, server: ServerId, { instance }: ServerReport, maste
   const reason = state.divergences.get(server)?.reason ?? '';
   state.divergences.set(server, { instance, state: 'underway', sinceMs: state.now, percent: null, reason });
   state.isHeartbeatDue = true;
-  const reference = healthOf(state, master).report?.position ?? null;
+  const reference = positionOf(state, master);
   emit(state, { kind: 'saveDivergedWrites', server, master, reference });
 }

@@ -113,8 +113,8 @@ function correct(state: State, server: ServerId, master: ServerId): void {
   if (!isDue(state, 'correction', correction.sinceMs + graceMs(state))) return;
   // The others may have promoted this server, or the one that it follows.
   if (mayBeOutdated(state) && !isConfirmed(state, correction.afterSeq)) return;
-  if (correction.followSentAtMs !== null && state.now - correction.followSentAtMs < FOLLOW_RETRY_MS) return;
-  if (countUnderway(state) >= state.config.parallelSyncs) return;
+  const underway = [...state.corrections.values()].filter((each) => isFollowing(state, each));
+  if (underway.includes(correction) || underway.length >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, master)) return;
   correction.followSentAtMs = state.now;
   reportCorrection(state, server);
@@ -160,12 +160,8 @@ function graceMs(state: State): number {
   return isLeader(state) ? 0 : state.periods.graceMs;
 }
 
-function countUnderway(state: State): number {
-  let count = 0;
-  for (const each of state.corrections.values()) {
-    if (each.followSentAtMs !== null && state.now - each.followSentAtMs < FOLLOW_RETRY_MS) count += 1;
-  }
-  return count;
+function isFollowing({ now }: State, correction: Correction): boolean {
+  return correction.followSentAtMs !== null && now - correction.followSentAtMs < FOLLOW_RETRY_MS;
 }
 
 function reportCorrection(state: State, server: ServerId): void {

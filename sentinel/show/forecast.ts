@@ -6,7 +6,6 @@ import type { Exclusion } from '../detection/selection.js';
 import { pastFailureOf, type PastFailure } from '../detection/past-failures.js';
 import { hasQuorum, minReplicas, voterCounts, usableVoters } from '../members/members.js';
 import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
-import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
 import { isDisarmed, isUnstoppable } from '../lease/disarm.js';
 import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
@@ -17,7 +16,7 @@ import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/group-state.js';
 import { pauseNotice, isDrained } from '../state/pause.js';
-import { healthOf, stableMaster, masterHealth } from '../state/server-health.js';
+import { healthOf, stableMaster, masterHealth, type ServerHealth } from '../state/server-health.js';
 import { viewsOf } from '../detection/verdict.js';
 
 /** Computed from this monitor's view by the same functions that make the real decisions. */

@@ -23,7 +23,7 @@ import { hasQuorum, liveVoters, mutedReason, voterCounts } from '../members/memb
 import { removalOf } from '../members/membership.js';
 import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { isOverloaded, isTooLate, loadOf } from '../members/pace.js';
-import { viewsOf } from '../detection/verdict.js';
+import { viewsOf, sortedViews, type SeenView } from '../detection/verdict.js';
 import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
 import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
 import { currentRestore } from '../state/restore.js';
@@ -40,7 +40,7 @@ import {
   successors,
   whyUnfit,
 } from '../detection/successor.js';
-import { healthOf, stableMaster } from '../state/server-health.js';
+import { healthOf, stableMaster, positionOf } from '../state/server-health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
@@ -176,7 +176,12 @@ export function notesOf(state: State): readonly Note[] {
   const restore = currentRestore(state);
   // The advice about servers and writes does not apply.
   if (restore !== null)
-    return [{ kind: 'restoring', ...restore }, ...quorumNotes(state), ...monitorNotes(state), ...faultNotes(state)];
+    return [
+      { kind: 'restoring', ...restore },
+      ...quorumNotes(state),
+      ...monitorNotes(state),
+      ...serverNotes(state, faultNote),
+    ];
   return [
     ...memberNotes(state),
     ...serversOf(state).flatMap((server): Note[] =>
@@ -193,9 +198,9 @@ export function notesOf(state: State): readonly Note[] {
     ...startNotes(state),
     ...(unstoppableNotes(state) ?? busyNotes(state) ?? failoverNotes(state)),
     ...suspensionNotes(state),
-    ...faultNotes(state),
+    ...serverNotes(state, faultNote),
     ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
-    ...divergenceNotes(state),
+    ...serverNotes(state, divergenceNote),
     ...allAddressNotes(state),
   ];
 }
@@ -367,7 +372,7 @@ function failoverNotes(state: State): readonly Note[] {
     const isUnfenced =
       state.config.hasPowerFence === true && forcedTarget(groupState) === null && masterFence(state) === null;
     if (isUnfenced && target !== null) return [{ kind: 'powerFenceAwaited', target, master }];
-    const isEmptied = target !== null && hasLostWrites(state, target, healthOf(state, target).report?.position ?? null);
+    const isEmptied = target !== null && hasLostWrites(state, target, positionOf(state, target));
     if (!isEmptied || successors(state).length > 0) return [{ kind: 'promotionUnderway', target, master }];
   }
   if (!hasQuorum(state) || !hasNoSuccessor(state)) return [];
@@ -376,41 +381,28 @@ function failoverNotes(state: State): readonly Note[] {
   const replicas = judged.filter(({ server }) => server !== master);
   const isPromotableWithLoss = judged.some(({ unfit }) => unfit === 'too-far-behind' || unfit === 'unconfirmed');
   const isMasterRunning = isAnswering(state, master);
-  return [
-    {
-      kind: 'noSuccessor',
-      master,
-      replicas,
-      isPromotableWithLoss,
-      isMasterRunning,
-      forceCandidate: bestForcible(state),
-    },
-  ];
+  const forceCandidate = bestForcible(state);
+  return [{ kind: 'noSuccessor', master, replicas, isPromotableWithLoss, isMasterRunning, forceCandidate }];
 }
 
-function faultNotes(state: State): readonly Note[] {
-  const notes: Note[] = [];
-  for (const server of serversOf(state)) {
-    const faulty = viewsOf(state, server).filter(({ view }) => view.faultDetail !== null);
-    const [seen] = faulty.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
-    if (seen !== undefined) {
-      notes.push({ kind: 'serverFaulty', server, detail: seen.view.faultDetail ?? '', seenBy: seen.monitor });
-    }
-  }
-  return notes;
+/** One note for each server, from the first monitor by name whose view gives one. */
+function serverNotes(state: State, noteOf: (seen: SeenView) => Note | null): readonly Note[] {
+  return serversOf(state).flatMap((server) =>
+    sortedViews(state, server)
+      .flatMap((seen) => noteOf(seen) ?? [])
+      .slice(0, 1),
+  );
+}
+
+export function faultNote({ monitor, view: { server, faultDetail } }: SeenView): Note | null {
+  return faultDetail === null ? null : { kind: 'serverFaulty', server, detail: faultDetail, seenBy: monitor };
 }
 
 /** Why a server that came back is not a replica yet. */
-function divergenceNotes(state: State): readonly Note[] {
-  const notes: Note[] = [];
-  for (const server of serversOf(state)) {
-    const failed = viewsOf(state, server).flatMap(({ monitor, view }) =>
-      view.divergence?.kind === 'failed' ? [{ monitor, reason: view.divergence.reason }] : [],
-    );
-    const [seen] = failed.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
-    if (seen !== undefined) notes.push({ kind: 'divergedWritesNotSaved', server, ...seen });
-  }
-  return notes;
+function divergenceNote({ monitor, view: { server, divergence } }: SeenView): Note | null {
+  return divergence?.kind === 'failed'
+    ? { kind: 'divergedWritesNotSaved', server, monitor, reason: divergence.reason }
+    : null;
 }
 
 /** The virtual address notes of every present monitor, in voter order. */

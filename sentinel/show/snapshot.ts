@@ -2,7 +2,6 @@
 
 import { localMonitorOf, serversOf, votersOf, abstainsUntilMs } from '../kernel/index.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { View } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
 import type { Details, Position } from '../model/report.js';
 import type { Acknowledgements, Former, Phase } from '../model/group-state.js';
@@ -10,10 +9,10 @@ import { writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
 import { isNeverPromoted } from '../model/config.js';
-import { hasQuorum, isLive, isPresent, needed, quorumOf, masterMonitor } from '../members/members.js';
+import { hasQuorum, isPresent, needed, quorumOf, masterMonitor, heartbeatOf } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { soleMaster } from '../detection/successor.js';
-import { isServerOdown, viewsOf } from '../detection/verdict.js';
+import { isServerOdown, sortedViews, type SeenView } from '../detection/verdict.js';
 import { heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
@@ -105,7 +104,7 @@ export interface ServerSnapshot {
   /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
   readonly sinceUnixMs?: number | undefined;
   /** What each live monitor sees. */
-  readonly views: readonly { readonly monitor: MonitorId; readonly view: View }[];
+  readonly views: readonly SeenView[];
 }
 
 /** One monitor, as this one knows it. */
@@ -166,7 +165,6 @@ function interimMaster(state: State): ServerId | null {
 function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
   const { groupState } = state.record;
   const health = healthOf(state, server);
-  const views = viewsOf(state, server).toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const own = viewOf(state, health);
   return {
     server,
@@ -185,7 +183,7 @@ function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
     details: isNeverPromoted(state.config, server)
       ? { ...health.report?.details, promotion: 'never' }
       : health.report?.details,
-    views,
+    views: sortedViews(state, server),
   };
 }
 
@@ -193,11 +191,10 @@ function leaseSnapshot(state: State): LeaseSnapshot {
   const { groupState } = state.record;
   const localMonitor = masterMonitor(state);
   const own = { monitor: state.config.self, promise: promiseLeft(state), held: heldMs(state) };
-  const others = [...state.peers].map(([monitor, peer]) => ({
-    monitor,
-    promise: isLive(state, peer) ? (peer.heartbeat?.promise ?? null) : null,
-    held: isLive(state, peer) ? (peer.heartbeat?.heldMs ?? null) : null,
-  }));
+  const others = [...state.peers.keys()].map((monitor) => {
+    const { promise = null, heldMs: held = null } = heartbeatOf(state, monitor) ?? {};
+    return { monitor, promise, held };
+  });
   const all = [own, ...others].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   return {
     isOn: localMonitor !== null,
@@ -232,14 +229,7 @@ function monitorSnapshot(state: State, monitor: MonitorId): MonitorSnapshot {
 
 function leaderOf(state: State): MonitorId | null {
   if (leadsEpoch(state) !== null) return state.config.self;
-  let leader: MonitorId | null = null;
-  let highest = -1;
-  for (const [monitor, peer] of state.peers) {
-    const leads = isLive(state, peer) ? (peer.heartbeat?.leads ?? -1) : -1;
-    if (leads > highest) {
-      highest = leads;
-      leader = monitor;
-    }
-  }
-  return leader;
+  const epochOf = (monitor: MonitorId): number => heartbeatOf(state, monitor)?.leads ?? -1;
+  const leaders = [...state.peers.keys()].filter((monitor) => epochOf(monitor) >= 0);
+  return leaders.toSorted((a, b) => epochOf(b) - epochOf(a))[0] ?? null;
 }

@@ -3,14 +3,14 @@
 import { localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
 import { isRestoredByHand } from '../detection/restored.js';
 import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import type { ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
 import { activityOf } from '../detection/activity.js';
 import { knownLag } from '../detection/force.js';
 import { hasLostData } from '../detection/lost-data.js';
 import { isAnswering } from '../detection/successor.js';
-import { isSuspected, isLost, viewsOf } from '../detection/verdict.js';
+import { isSuspected, isLost, sortedViews, type SeenView } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { isDisarmed } from '../lease/disarm.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
@@ -72,7 +72,7 @@ export type PlainStatus =
 export function statusOf(state: State, server: ServerId): Status {
   if (server === failedServer(state)) return { kind: 'failed' };
   if (isRestoredByHand(state, server)) return { kind: 'restoredByHand' };
-  const views = viewsOf(state, server);
+  const views = sortedViews(state, server);
   const doubtful = views.filter(isSuspected);
   const down = doubtful.filter(({ view }) => view.isDown);
   // A suspension is a fact, and needs no quorum.
@@ -151,7 +151,7 @@ function isDegraded(state: State, master: ServerId): boolean {
 
 /** The server's local monitor knows first that it follows a new master, because it probes the server most often. */
 function isHealthy(state: State, server: ServerId): boolean {
-  const views = viewsOf(state, server);
+  const views = sortedViews(state, server);
   const view = bestView(state, server, views);
   return !views.some((each) => each.view.isDown) && (view.isLinked || isReconnecting(state, view));
 }
@@ -170,13 +170,8 @@ const RECONNECT_GRACE_MS = 5000;
 /**
  * The view of the server's local monitor; otherwise that of the first monitor that knows something about the server.
  */
-function bestView(
-  state: State,
-  server: ServerId,
-  views: readonly { readonly monitor: MonitorId; readonly view: View }[],
-): View {
+function bestView(state: State, server: ServerId, sorted: readonly SeenView[]): View {
   const localMonitor = localMonitorOf(state, server);
-  const sorted = views.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const telling = sorted.filter(({ view }) => view.role !== null || view.fault !== null);
   const found = telling.find(({ monitor }) => monitor === localMonitor) ?? telling[0] ?? sorted[0];
   if (found === undefined) throw new TypeError('the local view is missing');

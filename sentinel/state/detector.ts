@@ -1,141 +1,12 @@
 // The failure detector: turns one monitor's probe results into evidence and an sdown verdict.
 
+import type { EventData } from '../model/event.js';
+import { ServerHealth } from './server-health.js';
 import { hasLasted, type Clock } from './timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
-import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
-import type { Fault, Position, ProbeResult, ProcessReport, ServerReport } from '../model/report.js';
-import type { Streak } from './tenure.js';
-import { measured, type Recent } from './recent.js';
-
-/** What one monitor knows of one server from its own probes. Times are monotonic ms. */
-export interface ServerHealth {
-  readonly server: ServerId;
-  /** When this monitor began to probe the server. */
-  readonly watchedSinceMs: number;
-  /** The last report; kept when the server stops responding. */
-  report: ServerReport | null;
-  /** Its position in the report before that one; null if unknown. */
-  earlierPosition: Position | null;
-  /** The last lineage in which it was seen with a position that shows its data; null if there was none. */
-  provenLineage: string | null;
-  /** Its offsets as an unfenced master, oldest first, for `maxLagMs`. All are of one lineage. */
-  progress: readonly Progress[];
-  /** Whether it kept up with the writes of the master when it last reported. */
-  isKeepingUp: boolean;
-  /** When the server was last seen to have connected to its master. */
-  linkedAtMs: number;
-  /** Whether its master has closed its link, although the server still reports the link. */
-  isDropped: boolean;
-  /** In how many consecutive reports its master has listed no replica, while the server reported a link. */
-  unlistedReports: number;
-  /** When the server was last seen at any stage of a resynchronization. */
-  resyncingAtMs: number;
-  fault: { readonly kind: Fault; readonly detail: string } | null;
-  /** When the last response of any kind came; null if none ever did. */
-  answeredAtMs: number | null;
-  /** Whether the server has confirmed that it was made a replica, and no report has come since. */
-  isMadeReplica: boolean;
-  /** Whether it was restarted as the master, and its data is not authoritative yet. */
-  isRestarted: boolean;
-  /** The offset up to which this process may have accepted writes as a master; 0 if it was never seen unfenced. */
-  servedOffset: number;
-  /** While it is a master that has lost data: when another server was last seen on its way to replace it. */
-  expectedAtMs: number;
-  /** Its latest restarts, each within `STABLE_MS` of the one before; null if none was seen. */
-  restarts: Streak | null;
-  /** How long its latest responses took. */
-  took: Recent;
-  /** When the server, as an unfenced master, began to refuse writes; null if it does not. */
-  refusingSinceMs: number | null;
-  /** When the last report came. */
-  reportedAtMs: number | null;
-  /** When the probe in progress was sent; null if there is none. At most one is in progress. */
-  askedAtMs: number | null;
-  nextProbeAtMs: number;
-  /** Whether a full report is needed: then a ping is not enough. */
-  isReportWanted: boolean;
-  /** When the oldest unanswered probe was sent; null after a response. */
-  unansweredSinceMs: number | null;
-  /** The start and count of the current run of refused connections. */
-  refusedSinceMs: number | null;
-  refusals: number;
-  loadingSinceMs: number | null;
-  /** When the recorded master was first seen fenced; null if it is not. */
-  fencedSinceMs: number | null;
-  /** When the recorded master first reported the replica role; null if it does not. */
-  mismatchSinceMs: number | null;
-  /** Whether peers were already asked to probe the server since it stopped answering. */
-  hasAlertedPeers: boolean;
-  /** For the local server: what the host showed of its process while it did not respond; otherwise null. */
-  process: ProcessReport | null;
-  /** When the host was last asked for that. */
-  inspectedAtMs: number;
-  /** Whether the host has yet to answer. */
-  isInspecting: boolean;
-  /** When it was last known to be saving, loading or, as a replica, running a slow command. */
-  atWorkAtMs: number;
-  evidence: Evidence | null;
-  isDown: boolean;
-  downSinceMs: number | null;
-  /** Whether there has been no response since this monitor was suspended. If so, a false `isDown` is meaningless. */
-  isForgotten: boolean;
-  /** When it was reported as down; null if it has been up since. A pause of this monitor does not change that. */
-  downReportedAtMs: number | null;
-}
-
-/** How far a master had written at some time. */
-export interface Progress {
-  readonly atMs: number;
-  readonly lineage: string;
-  readonly offset: number;
-}
-
-/** A server that was never probed; the first probe is due immediately. */
-export function newHealth(server: ServerId, now: number): ServerHealth {
-  return {
-    server,
-    watchedSinceMs: now,
-    report: null,
-    earlierPosition: null,
-    provenLineage: null,
-    progress: [],
-    isKeepingUp: false,
-    fault: null,
-    answeredAtMs: null,
-    isMadeReplica: false,
-    isRestarted: false,
-    servedOffset: 0,
-    expectedAtMs: Number.NEGATIVE_INFINITY,
-    restarts: null,
-    took: [],
-    refusingSinceMs: null,
-    reportedAtMs: null,
-    askedAtMs: null,
-    nextProbeAtMs: now,
-    isReportWanted: true,
-    unansweredSinceMs: null,
-    refusedSinceMs: null,
-    refusals: 0,
-    loadingSinceMs: null,
-    fencedSinceMs: null,
-    mismatchSinceMs: null,
-    hasAlertedPeers: false,
-    process: null,
-    inspectedAtMs: Number.NEGATIVE_INFINITY,
-    isInspecting: false,
-    linkedAtMs: Number.NEGATIVE_INFINITY,
-    isDropped: false,
-    unlistedReports: 0,
-    resyncingAtMs: Number.NEGATIVE_INFINITY,
-    atWorkAtMs: Number.NEGATIVE_INFINITY,
-    evidence: null,
-    isDown: false,
-    downSinceMs: null,
-    isForgotten: false,
-    downReportedAtMs: null,
-  };
-}
+import type { ProbeResult, ServerReport } from '../model/report.js';
+import { measured } from './recent.js';
 
 /** The current time and settings. */
 interface Moment extends Clock {
@@ -235,6 +106,11 @@ export function evaluateHealth(health: ServerHealth, from: HealthContext, at: Mo
   health.evidence = evidence;
   health.isDown = isDown;
   return true;
+}
+
+/** The event for a change of `isDown`. */
+export function healthEvent({ server, isDown, evidence }: ServerHealth): EventData {
+  return isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server };
 }
 
 /** After this monitor was suspended, responses missed in the meantime do not count against the server. */

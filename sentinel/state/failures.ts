@@ -1,8 +1,8 @@
 // Counts repeated failures of a master, and decides when they expire.
 
+import type { Streak } from './master.js';
 import { isDue } from './timers.js';
 import type { ServerId } from '../model/ids.js';
-import type { Streak } from './tenure.js';
 import type { State } from './state.js';
 
 /** A server that stays healthy for this long has recovered. */

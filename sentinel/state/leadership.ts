@@ -1,7 +1,8 @@
 // The states and tasks of the leadership state machine. Its transitions are in failover/transitions.ts.
 
+import type { DelegatedAction, Action } from '../model/action.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { Vote } from '../model/message.js';
+import type { Vote, Message } from '../model/message.js';
 import type { AbortCause } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import type { Amendment, GroupState } from '../model/group-state.js';
@@ -158,4 +159,27 @@ export function isExecuting<K extends Task['kind']>(
 /** Whether the leader is adding or removing a member, or withdrawing such a change. */
 export function isChangingMembers(leadership: Leadership): leadership is Underway<Update> {
   return isExecuting(leadership, 'update') && 'next' in leadership.task.proposed;
+}
+
+/** The actions that this monitor has delegated, and those that were delegated to it. */
+export class RemoteActions {
+  /** Number of the latest request. */
+  seq = 0;
+  /** The requests without a response, by their number. */
+  readonly open = new Map<number, PendingAction>();
+  /** The latest request of each leader to this monitor, with its reply; that is null while the action runs. */
+  readonly received = new Map<MonitorId, { readonly epoch: Epoch; readonly seq: number; reply: Message | null }>();
+}
+
+export interface PendingAction {
+  readonly action: Action;
+  readonly server: ServerId;
+  /** The epoch that this monitor led when it asked; null if it led none. */
+  readonly epoch: Epoch | null;
+  /** The monitor that was asked; null if nobody can do it. */
+  readonly localMonitor: MonitorId | null;
+  /** When it counts as failed, on the monotonic clock. */
+  readonly untilMs: number;
+  /** For a request that was sent: when it is repeated, and until when the local monitor may start. */
+  readonly repeat?: { readonly action: DelegatedAction; atMs: number; readonly beginByMs: number };
 }

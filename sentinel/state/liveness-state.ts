@@ -95,16 +95,8 @@ export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetM
 export function linkTo({ links, startedAtUnixMs, now }: Liveness, peer: MonitorId): Link {
   const known = links.get(peer);
   if (known !== undefined) return known;
-  const link: Link = {
-    ...createLink(startedAtUnixMs),
-    isUp: false,
-    heardSeq: 0,
-    trips: [],
-    changedAtMs: now,
-    activeAtMs: now,
-    silence: null,
-    load: NO_LOAD,
-  };
+  const times = { changedAtMs: now, activeAtMs: now, ...createLink(startedAtUnixMs) };
+  const link: Link = { isUp: false, heardSeq: 0, trips: [], silence: null, load: NO_LOAD, ...times };
   links.set(peer, link);
   return link;
 }

@@ -1,29 +1,27 @@
 // A monitor's complete state for one group, and the primitives that emit effects.
 
-import type { Clock } from './timers.js';
+import { VirtualAddressHold, Tenure, Guard } from './master.js';
+import { NEVER, type Timer } from './timers.js';
+import type { ServerHealth } from './server-health.js';
 import { send, type KernelView, type StandingView } from '../kernel/index.js';
-import type { VirtualAddressHold } from './virtual-address-state.js';
-import type { RemoteActions } from './remote-action-state.js';
 import type { EventData } from '../model/event.js';
-import type { CoreConfig, Periods, LeaseLength } from '../model/config.js';
-import type { Leadership } from './leadership.js';
-import type { ServerHealth } from './detector.js';
+import { periodsOf, type CoreConfig, type Periods, type LeaseLength } from '../model/config.js';
+import { RemoteActions, type Leadership } from './leadership.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { Tenure } from './tenure.js';
-import type { Guard } from './guard-state.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
-import type { Pace } from './pace-state.js';
 import type { Random } from './random.js';
 import type { Liveness } from './liveness-state.js';
-import type { Sleep } from './sleep-state.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
 import type { Version } from '../model/group-state.js';
 
-/** Plain data, so it can be copied and compared. The part that the kernel owns is read-only. */
-export interface State extends KernelView, Clock {
+/** Data without methods, so it can be copied and compared. The part that the kernel owns is read-only. */
+export interface State extends Omit<KernelView, keyof PolicyState>, PolicyState {}
+
+/** The part that the policy owns. Times are monotonic ms. */
+export class PolicyState {
   config: CoreConfig;
   periods: Periods;
   /** When this run started or, if later, received its first group state. */
@@ -32,131 +30,194 @@ export interface State extends KernelView, Clock {
   unixOffsetMs: number;
   /** Shared by all groups of this monitor. */
   readonly liveness: Liveness;
-  readonly sleep: Sleep;
-  readonly pace: Pace;
-  readonly leaseLength: LeaseLengthState;
-  guard: Guard;
+  readonly timers = new Map<Timer, number>();
+  readonly sleep = new Sleep();
+  readonly pace = new Pace();
+  readonly leaseLength = new LeaseLengthState();
+  guard = new Guard();
   /** Whether this monitor is about to stop. */
-  isStopping: boolean;
+  isStopping = false;
   /**
    * Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at
    * first.
    */
-  readonly tokens: { spent: Version | null; last: number };
+  readonly tokens: { spent: Version | null; last: number } = { spent: null, last: 0 };
   /** The virtual addresses on this host. */
-  virtualAddress: VirtualAddressHold;
+  virtualAddress = new VirtualAddressHold();
   /**
    * The monitor that last showed a different group state of the same version, and when; null if there was none. One of
    * the two group states was never agreed.
    */
-  disputed: { readonly by: MonitorId; readonly atMs: number } | null;
+  disputed: { readonly by: MonitorId; readonly atMs: number } | null = null;
   /** When to try the disk again while muted; null otherwise. */
-  nextPersistAtMs: number | null;
-  readonly serverHealth: Map<ServerId, ServerHealth>;
-  readonly peers: Map<MonitorId, Peer>;
-  leadership: Leadership;
+  nextPersistAtMs: number | null = null;
+  readonly serverHealth = new Map<ServerId, ServerHealth>();
+  readonly peers = new Map<MonitorId, Peer>();
+  leadership: Leadership = { state: 'idle' };
   /** This monitor defers to another candidate until then. */
-  standDownUntilMs: number;
+  standDownUntilMs = NEVER;
   /** A new master that is not announced to clients until it accepts writes, or null. */
-  unreportedSwitch: UnreportedSwitch | null;
+  unreportedSwitch: UnreportedSwitch | null = null;
   /** Whether the quorum considers the master down. */
-  isOdown: boolean;
+  isOdown = false;
   /** Whether the last event reported odown. */
-  isOdownReported: boolean;
+  isOdownReported = false;
   /** When that was last reported. */
-  odownReportedAtMs: number;
+  odownReportedAtMs = 0;
   /** Whether this host is drained. */
-  isDrained: boolean;
+  isDrained = false;
   /** An upper bound on the start of the pause. */
   pauseBeganMs: number;
-  readonly lasting: Lasting;
-  nextHeartbeatAtMs: number;
+  readonly lasting = new Lasting();
+  nextHeartbeatAtMs = NEVER;
   /** Since when news that is not urgent has waited for a heartbeat; null if there is none. */
-  newsSinceMs: number | null;
+  newsSinceMs: number | null = null;
   highWaterMarkSavedAtMs: number;
   /** Whether the high-water mark has risen since then. */
-  isHighWaterMarkUnsaved: boolean;
+  isHighWaterMarkUnsaved = false;
   /** The merged high-water marks of this monitor's voters, from its election until the promotion; otherwise null. */
-  votedHighWaterMark: { readonly highWaterMark: Position | null } | null;
+  votedHighWaterMark: { readonly highWaterMark: Position | null } | null = null;
   /**
    * When this monitor learned of the current master; the start of this run if that master was in its group state
    * already.
    */
   tenureSinceMs: number;
-  tenure: Tenure;
+  tenure = new Tenure();
   /**
    * Since when the local master waits for a raised number of replicas, and its position shortly afterwards; null if it
    * does not. Reset by every new group state.
    */
-  enforcement: { readonly sinceMs: number; readonly mark: Position | null } | null;
+  enforcement: { readonly sinceMs: number; readonly mark: Position | null } | null = null;
   /** Why the local server could not be unfenced for a long time, and when that was last tried; null if it could. */
-  lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null;
+  lastingUnfenceFailure: { readonly reason: string; readonly atMs: number } | null = null;
   /** Monitors that are being added, and until when to stay connected to each. */
-  readonly joining: Map<MonitorId, number>;
+  readonly joining = new Map<MonitorId, number>();
   /** Vote requests that are deferred until a promise expires. */
-  readonly deferredVoteRequests: Map<MonitorId, VoteRequest>;
-  readonly connections: Connections;
+  readonly deferredVoteRequests = new Map<MonitorId, VoteRequest>();
+  readonly connections = new Connections();
   /** In the order of their arrival. */
-  readonly requests: Map<string, PendingRequest>;
+  readonly requests = new Map<string, PendingRequest>();
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
-  reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
-  readonly corrections: Map<ServerId, Correction>;
-  /** Actions delegated to or by this monitor. */
-  readonly asked: RemoteActions;
+  reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null = null;
+  readonly corrections = new Map<ServerId, Correction>();
+  readonly asked = new RemoteActions();
   /** Diverged writes that this monitor is saving, or failed to save. */
-  readonly divergences: Map<ServerId, Divergence>;
+  readonly divergences = new Map<ServerId, Divergence>();
   readonly random: Random;
+
+  constructor(config: CoreConfig, { now, seed, record }: Start, liveness: Liveness) {
+    this.config = config;
+    this.periods = periodsOf(config);
+    this.liveness = liveness;
+    this.unixOffsetMs = config.unixOffsetMs;
+    this.groupStateSinceMs = this.tenureSinceMs = this.highWaterMarkSavedAtMs = this.connections.contactedAtMs = now;
+    this.pauseBeganMs = now - (record?.pausedMs ?? 0);
+    this.random = { word: seed | 0 };
+    this.sleep.slot = liveness.groups.size;
+    this.pace.seq = Math.round(now + config.unixOffsetMs);
+  }
+}
+
+export interface Start {
+  /** Any integer. The same seed and inputs produce the same effects. */
+  readonly seed: number;
+  readonly now: number;
+  /** The state that the previous run persisted; null at the first start. */
+  readonly record: DurableRecord | null;
+  /** What the monitor's groups share. The group can sleep only if that is stepped too. Default: one of its own. */
+  readonly liveness?: Liveness;
+}
+
+/** Measurements of latency, and the backoff. Disks and network are assumed to be fast until measured. */
+export class Pace {
+  /**
+   * The sequence number of the last heartbeat. It starts at the Unix time in ms, so that a late reply to an earlier run
+   * cannot match; no run sends more than one per ms.
+   */
+  seq = 0;
+  /** Since when a write has made no progress; the time of the latest step while the disk is idle. */
+  writingSinceMs = 0;
+  /** How long the disk needed for the latest record, and when that was written. */
+  diskMs = 0;
+  writtenAtMs = 0;
+  /** A moment within the latest suspension of this process. */
+  suspendedAtMs = NEVER;
+  /** When the scheduling delay became excessive; null if it is not. */
+  lateSinceMs: number | null = null;
+  /** Consecutive failed attempts to lead, the time of the last, and the end of the backoff. */
+  failures = 0;
+  failedAtMs = 0;
+  backoffUntilMs = 0;
+}
+
+/** How far the group is on its way to sleep. */
+export class Sleep {
+  /** `quiet`: nothing is happening here, but the voters have not all confirmed that yet. */
+  phase: 'awake' | 'quiet' | 'asleep' = 'awake';
+  /** What the heartbeats have said since the one with the number `sinceSeq`; null while awake. */
+  summary: string | null = null;
+  sinceSeq = 0;
+  /** The other voters that were present at the last full step. */
+  present: readonly MonitorId[] = [];
+  /** When a timeout needs a full step. */
+  untilMs = NEVER;
+  /** The next round of probes while asleep; otherwise when probes were last put off, by sleep or by waiting. */
+  roundAtMs = NEVER;
+  /** The number of the report interval in which reports were last requested. */
+  reportInterval = NEVER;
+  /** Distinguishes the groups of a monitor, so that their rounds can be spread evenly. */
+  slot = 0;
 }
 
 /** How the length of the lease is being changed. The rules are in lease/lease-length.ts and reconfigure.ts. */
-interface LeaseLengthState {
+class LeaseLengthState {
   /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
-  shorter: LeaseLength | null;
+  shorter: LeaseLength | null = null;
   /** Whether the lease must outlast a restart of this monitor. */
-  isRestarting: boolean;
+  isRestarting = false;
   /** The longest lease that each voter has granted since the settings or the master last changed. */
-  readonly grantedMs: Map<MonitorId, number>;
+  readonly grantedMs = new Map<MonitorId, number>();
 }
 
 /** The monitors that this one wants links to, and the group state from which they were chosen. */
-export interface Connections {
-  groupState: DurableRecord['groupState'];
-  isStale: boolean;
+class Connections {
+  groupState: DurableRecord['groupState'] = null;
+  isStale = true;
   /** Whether each of these monitors is a former member. */
-  readonly wanted: Map<MonitorId, boolean>;
+  readonly wanted = new Map<MonitorId, boolean>();
   /** When it last tried to contact disconnected voters. */
-  contactedAtMs: number;
+  contactedAtMs = NEVER;
 }
 
 /** What this monitor knows of another one. */
-export interface Peer {
-  isLinked: boolean;
+export class Peer {
+  isLinked = false;
   /** Whether the last link ended because the peer's process exited. */
-  hasClosed: boolean;
+  hasClosed = false;
   /**
    * When the current link started or came back after a silence, or the last one ended; null if there was none in this
    * run.
    */
-  linkChangedAtMs: number | null;
+  linkChangedAtMs: number | null = null;
   /** When its last heartbeat came, or the link last repeated it; null if none came on this link. */
-  heardAtMs: number | null;
+  heardAtMs: number | null = null;
   /** When its next heartbeat was due or its process exited, if its last link has ended; otherwise null. */
-  missedAtMs: number | null;
-  heartbeat: Heartbeat | null;
+  missedAtMs: number | null = null;
+  heartbeat: Heartbeat | null = null;
   /** When that heartbeat itself came. The times in it count from then. */
-  heartbeatAtMs: number | null;
+  heartbeatAtMs: number | null = null;
   /** Null if the link has never repeated that heartbeat. */
-  standing: StandingView | null;
+  standing: StandingView | null = null;
   /** The epoch in the peer's last heartbeat, even if implausible. */
-  claimed: Epoch | null;
+  claimed: Epoch | null = null;
   /** Whether it has sent an implausible epoch since its last valid heartbeat. */
-  isIgnored: boolean;
+  isIgnored = false;
   /** The highest promised epoch that the peer ever reported to be on its disk. */
-  durableEpoch: Epoch;
+  durableEpoch = 0 as Epoch;
   /** When it first said that the process of the server on its host is gone; null if it does not say so. */
-  goneAtMs: number | null;
+  goneAtMs: number | null = null;
   /** The version of the group state that was last pushed to it. */
-  sentVersion: Version | null;
+  sentVersion: Version | null = null;
 }
 
 /** An operator's request that was accepted here and is not answered yet. */
@@ -183,11 +244,11 @@ export function isUnderway(request: PendingRequest): boolean {
 }
 
 /** What `show/lasting-events.ts` saw at its last check. */
-interface Lasting {
-  checkedAtMs: number;
+class Lasting {
+  checkedAtMs = NEVER;
   /** Since when the master refuses writes, and whether that was reported; null while it takes them. */
-  refusal: { readonly server: ServerId; readonly sinceMs: number; isReported: boolean } | null;
-  isPaused: boolean;
+  refusal: { readonly server: ServerId; readonly sinceMs: number; isReported: boolean } | null = null;
+  isPaused = false;
 }
 
 interface UnreportedSwitch {

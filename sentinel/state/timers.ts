@@ -35,6 +35,9 @@ const TIMERS = {
   announcement: 'work',
 } as const;
 
+/** Before any time. */
+export const NEVER = Number.NEGATIVE_INFINITY;
+
 export type Timer = keyof typeof TIMERS;
 
 export interface Clock {

@@ -1,14 +1,15 @@
 // Builds a watched group's snapshot, in the same form as a led group's.
 
+import type { ServerHealth } from '../state/server-health.js';
+import type { SeenView } from '../detection/verdict.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import { lagBehind } from '../model/position.js';
 import { majorityOf } from '../model/quorum.js';
-import { concernNotes, type Note } from '../show/notes.js';
+import { concernNotes, faultNote, type Note } from '../show/notes.js';
 import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/snapshot.js';
 import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
-import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations, heardAtMs, type HeardObservation, type Watch } from './watch-state.js';
 
@@ -36,12 +37,7 @@ export function watchSnapshot(known: Watch): GroupSnapshot {
     nextVoters: null,
     leadership: 'watching',
     leader: null,
-    lease: {
-      isOn: false,
-      localMonitor: null,
-      heldMs: null,
-      promises: [],
-    },
+    lease: { isOn: false, localMonitor: null, heldMs: null, promises: [] },
     virtualAddress: null,
     writeStop: writeStop(watch),
     ...workersOf(watch),
@@ -72,11 +68,6 @@ function workersOf(watch: SeenWatch): Pick<GroupSnapshot, 'workers'> {
 /** What this monitor knows, and what is seen now. */
 interface SeenWatch extends Watch {
   readonly observations: readonly HeardObservation[];
-}
-
-interface SeenView {
-  readonly monitor: MonitorId;
-  readonly view: View;
 }
 
 function viewsOf(watch: SeenWatch, server: ServerId): readonly SeenView[] {
@@ -177,10 +168,6 @@ function notesOf(watch: SeenWatch): readonly Note[] {
   const { config, observations } = watch;
   const absent = config.voters.filter((voter) => observations.every(({ monitor }) => monitor !== voter)).toSorted();
   const masters = claimants(observations);
-  const faults = config.servers.flatMap((server) => {
-    const seen = viewsOf(watch, server).find(({ view }) => view.faultDetail !== null);
-    return seen === undefined ? [] : [{ server, seenBy: seen.monitor, detail: seen.view.faultDetail ?? '' }];
-  });
   const drained = config.voters.filter((voter) =>
     voter === config.self ? watch.isDrained : watch.peers.get(voter)?.observation?.isDrained === true,
   );
@@ -188,7 +175,7 @@ function notesOf(watch: SeenWatch): readonly Note[] {
     ...drained.toSorted().map((monitor) => ({ kind: 'hostDrained', monitor }) as const),
     ...(masters.length === 1 || config.isActiveActive === true ? [] : [{ kind: 'mastersElected', masters } as const]),
     ...absent.map((monitor) => ({ kind: 'monitorAbsent', monitor }) as const),
-    ...faults.map((fault) => ({ kind: 'serverFaulty', ...fault }) as const),
+    ...config.servers.flatMap((server) => viewsOf(watch, server).map(faultNote).find(Boolean) ?? []),
     ...watch.findings.map((problem) => ({ kind: 'concern', problem }) as const),
     ...concernNotes(observations.flatMap(({ views }) => views)),
   ];

@@ -1,14 +1,13 @@
 // A monitor's state for a watched group.
 
+import { Guard } from '../state/master.js';
 import type { Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation } from '../model/message.js';
-import type { ServerHealth } from '../state/detector.js';
 import type { Liveness } from '../state/liveness-state.js';
-import { newGuard } from '../state/guard-state.js';
-import { viewOf } from '../state/server-health.js';
+import { viewOf, type ServerHealth } from '../state/server-health.js';
 
 /** Times are monotonic ms. */
 export interface Watch extends Clock {
@@ -65,7 +64,7 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
 }
 
 export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
-  const unled = { now, divergences: new Map(), guard: newGuard() };
+  const unled = { now, divergences: new Map(), guard: new Guard() };
   const views = [...serverHealth.values()].map((health) => viewOf(unled, health));
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }

@@ -1,5 +1,7 @@
 // The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
 
+import { unixMs } from '../state/state.js';
+import { ServerHealth } from '../state/server-health.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { periodsOf, type CoreConfig } from '../model/config.js';
 import type { EventData } from '../model/event.js';
@@ -7,7 +9,7 @@ import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
-import { forgetSilence, evaluateHealth, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
+import { forgetSilence, evaluateHealth, onProbed, healthEvent } from '../state/detector.js';
 import type { Liveness } from '../state/liveness-state.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
 import { freshObservations, heardAtMs, ownObservation, type Watch, type WatchEffect } from './watch-state.js';
@@ -22,7 +24,7 @@ export function createWatch(config: CoreConfig, now: number, liveness: Liveness)
     now,
     timers: new Map(),
     unixOffsetMs: config.unixOffsetMs,
-    serverHealth: new Map(config.servers.map((server) => [server, newHealth(server, now)])),
+    serverHealth: new Map(config.servers.map((server) => [server, new ServerHealth(server, now)])),
     peers: new Map(others.map((peer) => [peer, { isLinked: false, heardAtMs: null, observation: null }])),
     master: null,
     isMasterDown: false,
@@ -138,12 +140,8 @@ function evaluateServer(watch: Watch, health: ServerHealth): void {
   const isLocalMonitor = hostOf(health.server) === hostOf(watch.config.self);
   evaluateHealth(health, { ...HEALTH_CONTEXT, isLocalMonitor }, watch);
   if (health.isDown === wasDown) return;
-  const { evidence, isDown, server } = health;
-  watch.changedUnixMs.set(server, Math.round(watch.now + watch.unixOffsetMs));
-  emitEvent(
-    watch,
-    isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
-  );
+  watch.changedUnixMs.set(health.server, unixMs(watch));
+  emitEvent(watch, healthEvent(health));
 }
 
 /** Such a group has no group state, lease or fence, so only the response of the server counts. */
@@ -160,7 +158,7 @@ const HEALTH_CONTEXT = {
 function findMaster(watch: Watch): void {
   const observations = freshObservations(watch);
   const former = watch.master?.server ?? null;
-  watch.master = electedMaster(observations, watch.master, Math.round(watch.now + watch.unixOffsetMs));
+  watch.master = electedMaster(observations, watch.master, unixMs(watch));
   const server = watch.master?.server;
   if (server === undefined) return;
   const isDown = isAgreedDown(observations, server);
@@ -189,11 +187,9 @@ function reportProblems(watch: Watch): void {
 function maybeProbe(watch: Watch, health: ServerHealth): void {
   if (health.askedAtMs !== null || !isDue(watch, 'probe', health.nextProbeAtMs)) return;
   health.askedAtMs = watch.now;
-  const timeoutMs = Math.min(TIMEOUTS_MS.max, Math.max(TIMEOUTS_MS.min, watch.config.downAfterMs));
+  const timeoutMs = watch.periods.probeTimeoutMs;
   watch.effects.push({ kind: 'probe', server: health.server, depth: 'report', timeoutMs });
 }
-
-const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 function maybeBroadcast(watch: Watch): void {
   const message = ownObservation(watch);
@@ -201,12 +197,8 @@ function maybeBroadcast(watch: Watch): void {
   if (summary === watch.reported) return;
   watch.reported = summary;
   for (const [to, { isLinked, observation }] of watch.peers) {
-    if (!isLinked) continue;
-    watch.effects.push({
-      kind: 'send',
-      to,
-      message: observation === null ? { ...message, wantsReply: true } : message,
-    });
+    const request = observation === null ? ({ wantsReply: true } as const) : {};
+    if (isLinked) watch.effects.push({ kind: 'send', to, message: { ...message, ...request } });
   }
 }
 
@@ -216,12 +208,9 @@ function summaryOf({ views, ...rest }: Observation): string {
 }
 
 function emitEvent(watch: Watch, data: EventData): void {
-  const { master, now, unixOffsetMs } = watch;
-  const version = master === null ? null : { epoch: NO_EPOCH, version: master.version };
-  const atUnixMs = Math.round(now + unixOffsetMs);
-  const event = { atUnixMs, version, master: master?.server ?? null, ...data };
+  const { master } = watch;
+  // The monitors of a watched group elect nobody.
+  const version = master === null ? null : { epoch: epoch(0), version: master.version };
+  const event = { atUnixMs: unixMs(watch), version, master: master?.server ?? null, ...data };
   watch.effects.push({ kind: 'event', event });
 }
-
-/** Monitors of a group that they only watch elect nobody. */
-const NO_EPOCH = epoch(0);

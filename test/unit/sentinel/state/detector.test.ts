@@ -1,15 +1,7 @@
 import { expect } from 'chai';
+import type { ServerHealth } from '../../../../sentinel/state/server-health.js';
 import { periodsOf, smallGroup, type CoreConfig } from '../../../../sentinel/model/config.js';
-import {
-  forgetSilence,
-  evaluateHealth,
-  missingMs,
-  newHealth,
-  onProbed,
-  suspicionMs,
-  type ServerHealth,
-  type HealthContext,
-} from '../../../../sentinel/state/detector.js';
+import { forgetSilence, evaluateHealth, missingMs, onProbed, suspicionMs, type HealthContext } from '../../../../sentinel/state/detector.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
 import { M, S, reportOf } from '../../../kit/worlds/lab.js';
 
