@@ -1,6 +1,6 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
-import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './failover/queue.js';
+import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './requests/queue.js';
 import { isMember, votersOf, createKernel, kernel } from './kernel/index.js';
 import {
   extendClaim,
@@ -11,12 +11,12 @@ import {
 } from './fencing/virtual-address.js';
 import { correctServers } from './repair/reconcile.js';
 import type { CoreConfig } from './model/config.js';
-import { drive, endAction } from './failover/drive.js';
+import { drive, endAction } from './leader/drive.js';
 import type { Effect } from './model/effect.js';
 import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
 import { noteProgress } from './consensus/admission.js';
-import { evaluateTenure } from './failover/evaluate-tenure.js';
-import { fire } from './failover/transitions.js';
+import { evaluateTenure } from './master/tenure.js';
+import { fire } from './leader/transitions.js';
 import {
   delegateActions,
   expireActions,
@@ -24,36 +24,41 @@ import {
   onActionResult,
   onActionRefused,
   onPerformedFor,
-} from './failover/remote-actions.js';
+} from './leader/remote-actions.js';
 import type { MonitorId } from './model/ids.js';
 import { onGuarded, reconcileGuard } from './fencing/guard.js';
-import { maybeAnnounceMaster } from './announce.js';
+import { maybeAnnounceMaster, reportLastingEvents } from './show/announcements.js';
 import { canShareStep, type Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
 import { snapshot, type GroupSnapshot } from './show/snapshot.js';
 import { mayBeRenewed, onLeased } from './lease/lease.js';
 import { onRestarting } from './lease/lease-length.js';
 import { noteSpentGroupStates } from './lease/token.js';
-import { onContacted, reconcileConnections, admit, onLinked, onUnlinked } from './members/connections.js';
+import { onContacted, reconcileConnections, admit, onLinked, onUnlinked } from './links/connections.js';
 import { isUnsupported } from './members/feature-level.js';
-import { enrol, maybeHurry } from './members/liveness.js';
-import { createLiveness } from './state/liveness-state.js';
-import { followLinks, reviewRenewals } from './consensus/renewal.js';
-import { isRoutine, isUndisturbed, reconcileSleep } from './sleep.js';
+import { enrol, maybeHurry } from './links/liveness.js';
+import { createLiveness } from './state/liveness.js';
+import {
+  followLinks,
+  reviewRenewals,
+  isHeartbeatDue,
+  onHeartbeat,
+  onNonMemberHeartbeat,
+  sendHeartbeat,
+} from './consensus/heartbeat.js';
+import { isRoutine, isUndisturbed, reconcileSleep } from './scheduling/sleep.js';
 import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
-import { isHeartbeatDue, onHeartbeat, onNonMemberHeartbeat, sendHeartbeat } from './consensus/heartbeat.js';
 import { onInspected } from './detection/activity.js';
 import { evaluateMaster } from './detection/verdict.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
-import { maybeSavePause } from './state/pause.js';
-import { healthOf } from './state/server-health.js';
+import { maybeSavePause } from './maintenance/pause.js';
+import { healthOf } from './state/health.js';
 import { emitEvent, Peer, PolicyState, type State, type Start } from './state/state.js';
 import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
-import { maybeTilt } from './tilt.js';
-import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
-import { reportLastingEvents } from './show/lasting-events.js';
+import { maybeTilt } from './scheduling/tilt.js';
+import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './probes/probe.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
 export function create(config: CoreConfig, start: Start): State {

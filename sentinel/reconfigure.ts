@@ -4,7 +4,7 @@
 import { VirtualAddressHold } from './state/master.js';
 import { startTimer } from './state/timers.js';
 import { isEnough, localServer, kernel } from './kernel/index.js';
-import { enrol } from './members/liveness.js';
+import { enrol } from './links/liveness.js';
 import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
 import type { Input } from './model/input.js';
 import type { MonitorId } from './model/ids.js';

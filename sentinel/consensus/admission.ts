@@ -2,11 +2,11 @@
 // at every message: leaders would time out, and a new group's master would be fenced before its first lease.
 
 import { isEnough, localServer, serversOf } from '../kernel/index.js';
-import { isMasterWritable } from '../fencing/master-writable.js';
+import { isMasterWritable } from '../master/writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
 import { livenessMs } from '../members/members.js';
 import type { Cause } from '../state/leadership.js';
-import { linkTo, longestBacklogMs, type Liveness } from '../state/liveness-state.js';
+import { linkTo, longestBacklogMs, type Liveness } from '../state/liveness.js';
 import type { State } from '../state/state.js';
 
 /**

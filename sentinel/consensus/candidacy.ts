@@ -2,11 +2,11 @@
 
 import { startTimer, isDue } from '../state/timers.js';
 import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
-import { acknowledgementsStep } from '../detection/acknowledgements.js';
-import { leasableMaster } from '../detection/busy-master.js';
-import { probeNow } from '../detection/probe.js';
-import { isFailoverAllowed } from '../detection/confirmation.js';
-import { currentPause } from '../state/pause.js';
+import { acknowledgementsStep } from '../synchronous/acknowledgements.js';
+import { leasableMaster, shouldAbandon, soleObserver } from '../master/abandonment.js';
+import { probeNow } from '../probes/probe.js';
+import { isFailoverAllowed } from '../master/confirmation.js';
+import { currentPause } from '../maintenance/pause.js';
 import { highestKnown } from './epoch-check.js';
 import { isCrowded } from './admission.js';
 import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
@@ -14,7 +14,15 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
 import { holdsLease, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
 import { disarmStep, isUnstoppable } from '../lease/disarm.js';
-import { canLead, isPresent, mutedReason, needed, usableVoters, heartbeatOf } from '../members/members.js';
+import {
+  canLead,
+  isPresent,
+  mutedReason,
+  needed,
+  usableVoters,
+  heartbeatOf,
+  soleVoterStep,
+} from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
 import {
   agreementMs,
@@ -25,9 +33,8 @@ import {
   leaderTimeoutMs,
   spacedMs,
   voteDelayMs,
-} from '../members/pace.js';
-import { roll } from '../state/random.js';
-import { shouldAbandon, soleObserver } from '../detection/reach.js';
+} from '../links/pace.js';
+import { roll } from '../model/random.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
@@ -43,10 +50,9 @@ import {
   soleMaster,
   successors,
   isNearHighWaterMark,
-} from '../detection/successor.js';
+} from '../successor/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
-import { isUnusable, healthOf, masterHealth, canReport } from '../state/server-health.js';
-import { soleVoterStep } from '../members/fixed-master.js';
+import { isUnusable, healthOf, masterHealth, canReport } from '../state/health.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
 const JITTER_MS = 40;

@@ -22,12 +22,12 @@ import { isPresent, mutedReason, quorumOf, heartbeatOf } from '../members/member
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
-import { leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
+import { leaderTimeoutMs, voteDelayMs } from '../links/pace.js';
 import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
-import { pauseLeftMs } from '../state/pause.js';
-import { isUnusable, healthOf, stableMaster } from '../state/server-health.js';
+import { pauseLeftMs } from '../maintenance/pause.js';
+import { isUnusable, healthOf, stableMaster } from '../state/health.js';
 
 /**
  * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which

@@ -14,7 +14,7 @@ import {
   isCommittedInTerm,
   type Annotations,
 } from '../kernel/index.js';
-import { restoreAfterPromotion } from '../state/restore.js';
+import { restoreAfterPromotion } from '../maintenance/restore.js';
 import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { firstDisarm } from '../lease/disarm.js';
@@ -22,13 +22,13 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { whyCannotPromise, heartbeatOf } from '../members/members.js';
 import { reportMemberChanges, maybeReportRemoval, membershipOf } from '../members/membership.js';
 import type { Written } from '../model/message.js';
-import { leaderTimeoutMs } from '../members/pace.js';
+import { leaderTimeoutMs } from '../links/pace.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { sendHeartbeatSoon, emitEvent, sendAll, unixMs, type State } from '../state/state.js';
-import { currentPause, isNewPause } from '../state/pause.js';
-import { recentLosses } from '../state/failures.js';
+import { currentPause, isNewPause } from '../maintenance/pause.js';
+import { recentLosses } from '../detection/failures.js';
 import { activityOf } from '../detection/activity.js';
 import {
   MAX_SHORT_LIVED,
@@ -39,8 +39,8 @@ import {
   type Amendment,
   type GroupState,
 } from '../model/group-state.js';
-import { firstAcknowledgements } from '../detection/acknowledgements.js';
-import { probeSoon, wantReports } from '../detection/probe.js';
+import { firstAcknowledgements } from '../synchronous/acknowledgements.js';
+import { probeSoon, wantReports } from '../probes/probe.js';
 
 /** The next version of the group state, as the leader of `epoch` writes it. */
 export function nextGroupState(state: State, epoch: Epoch, change: Amendment): GroupState {

@@ -6,7 +6,7 @@ import { isImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { isPresent } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
-import { electionMs, noteWritten, leaderTimeoutMs } from '../members/pace.js';
+import { electionMs, noteWritten, leaderTimeoutMs } from '../links/pace.js';
 import type { DurableRecord } from '../model/record.js';
 import { emitEvent, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';

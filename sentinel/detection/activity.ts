@@ -5,8 +5,8 @@ import { isLocalServer, localMonitorOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';
-import { missingMs } from '../state/detector.js';
-import { healthOf, localActivity, type ServerHealth } from '../state/server-health.js';
+import { missingMs } from './detector.js';
+import { healthOf, localActivity, type ServerHealth } from '../state/health.js';
 import { emit, type State } from '../state/state.js';
 import { viewsOf } from './verdict.js';
 

@@ -2,12 +2,11 @@
 
 import { isEnough, localMonitorOf, votersOf, soleVoterOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isLive, isNewlyLinked, quorumOf } from '../members/members.js';
+import { isLive, isNewlyLinked, quorumOf, isMasterFixed } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
-import { healthOf, viewOf } from '../state/server-health.js';
-import { currentPause } from '../state/pause.js';
+import { healthOf, viewOf } from '../state/health.js';
+import { currentPause } from '../maintenance/pause.js';
 import { emitEvent, type Peer, type State } from '../state/state.js';
-import { isMasterFixed } from '../members/fixed-master.js';
 
 export interface SeenView {
   readonly monitor: MonitorId;

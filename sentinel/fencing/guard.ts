@@ -11,27 +11,25 @@ import {
   kernel,
   type WatchdogCommand,
 } from '../kernel/index.js';
-import { isDataReplaced } from '../state/restore.js';
+import { isDataReplaced } from '../maintenance/restore.js';
 import { isVirtualAddressFree } from './virtual-address.js';
-import { countLinked } from './master-writable.js';
+import { countLinked } from '../master/writable.js';
 import { awaitsDisarm, isDisarmed, wantsDisarm } from '../lease/disarm.js';
 import { holdsLease, isAcquiringLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
-import { extended, isRepeated } from '../state/failures.js';
+import { extended, isRepeated } from '../detection/failures.js';
 import { isAwaitingVoters } from '../members/members.js';
-import { noteResyncs, waivedReplicas } from './waived-replicas.js';
-import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
-import { maxLateMs } from '../members/pace.js';
-import { isSpared, lastResortFor } from '../detection/busy-master.js';
-import { forgetSilence } from '../state/detector.js';
-import { isComparisonDue } from '../detection/lost-data.js';
-import { shouldAbandon } from '../detection/reach.js';
+import { noteResyncs, waivedReplicas, requiredReplicas, unmanagedReplicasOf } from './replica-minimum.js';
+import { maxLateMs } from '../links/pace.js';
+import { isSpared, lastResortFor, shouldAbandon } from '../master/abandonment.js';
+import { forgetSilence } from '../detection/detector.js';
+import { isComparisonDue } from '../data/lost-data.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { currentPause } from '../state/pause.js';
+import { currentPause } from '../maintenance/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { isUnusable, healthOf } from '../state/server-health.js';
+import { isUnusable, healthOf } from '../state/health.js';
 
 /** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };

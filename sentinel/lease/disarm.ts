@@ -1,6 +1,6 @@
 // A master without an armed watchdog: one that ran before its group was formed, one whose monitors are stopped on
 // purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
-// replaces the master unless it is known to have stopped (failover/fence-proof.ts).
+// replaces the master unless it is known to have stopped (leader/promotion.ts).
 
 import { isHeard, masterMonitor } from '../members/members.js';
 import { localMaster, mayDisarm } from '../kernel/index.js';
@@ -9,8 +9,8 @@ import { isAtRest, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Amendments } from '../state/leadership.js';
-import { currentPause } from '../state/pause.js';
-import { healthOf } from '../state/server-health.js';
+import { currentPause } from '../maintenance/pause.js';
+import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /** Whether the end of the master's lease does not show that it has stopped. */

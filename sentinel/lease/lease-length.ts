@@ -1,8 +1,8 @@
 // Adapts the lease length to current latency.
 
-import { crowding } from '../state/liveness-state.js';
+import { crowding } from '../state/liveness.js';
 import { promiseMs, clamp, type CoreConfig, type LeaseLength } from '../model/config.js';
-import { majorityTripMs, maxLateMs } from '../members/pace.js';
+import { majorityTripMs, maxLateMs } from '../links/pace.js';
 import type { State } from '../state/state.js';
 
 /** The factor by which a lease grows. It grows in steps because voters must persist each new length. */

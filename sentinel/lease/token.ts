@@ -8,7 +8,7 @@ import { isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { compareGroupStates, type Version } from '../model/group-state.js';
-import { healthOf } from '../state/server-health.js';
+import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 const TOKENS_PER_VERSION = 1_000_000;

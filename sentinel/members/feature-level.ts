@@ -2,7 +2,7 @@
 
 import { votersOf } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
-import { levelsIn, supportsLevel, type Levels } from '../model/levels.js';
+import { levelsIn, supportsLevel, type Levels } from '../model/cluster.js';
 import type { Message } from '../model/message.js';
 import type { Outcome } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';

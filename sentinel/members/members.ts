@@ -1,4 +1,5 @@
-// Queries about a group's members: who is present, and who is able to vote or to act on a server.
+// Queries about a group's members: who is present, who is able to vote or to act on a server, and who decides alone
+// for a fixed master.
 
 import { isDue } from '../state/timers.js';
 import type { Heartbeat } from '../model/message.js';
@@ -19,7 +20,8 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, type VoterCount } from '../model/quorum.js';
 import type { Peer, State } from '../state/state.js';
-import { compareGroupStates } from '../model/group-state.js';
+import { compareGroupStates, isAtRest } from '../model/group-state.js';
+import type { Amendments } from '../state/leadership.js';
 
 /** How many votes a leader needs. While the voters change, the set that needs more votes counts. */
 export function needed(state: State): number {
@@ -186,4 +188,27 @@ export function voterCounts(state: State): readonly VoterCount[] {
     missing: voters.filter((voter) => !present.includes(voter)),
     ...(soleVoterOf(state) !== undefined && { isFixedMaster: true }),
   }));
+}
+
+/** By the group state or by the settings, which differ for a moment after either has changed. */
+export function isMasterFixed(state: State): boolean {
+  return soleVoterOf(state) !== undefined || wantedSoleVoter(state) !== undefined;
+}
+
+/** The sole voter that the settings call for under the current master, if any. */
+export function wantedSoleVoter(state: State): MonitorId | undefined {
+  const { voters, next } = state.record.groupState ?? {};
+  const isFixed = state.config.hasFixedMaster === true && voters?.length === 2 && next === null;
+  return isFixed ? (masterMonitor(state) ?? undefined) : undefined;
+}
+
+/**
+ * The amendment that brings the sole voter in line with the settings, or null. Only the master's local monitor makes it,
+ * and only while the other can vote: the group needs both until it is complete.
+ */
+export function soleVoterStep(state: State): Amendments | null {
+  const [{ groupState }, soleVoter] = [state.record, wantedSoleVoter(state)];
+  if (groupState === null || groupState.soleVoter === soleVoter || !isAtRest(groupState)) return null;
+  if (masterMonitor(state) !== state.config.self || usableVoters(state).length < 2) return null;
+  return { proposed: { soleVoter: undefined }, ...(soleVoter !== undefined && { decided: { soleVoter } }) };
 }

@@ -1,6 +1,8 @@
-// The settings of the group whose value is the cluster configuration. It has all hosts as voters, and no servers (ADR 0079).
+// The group whose value is the cluster configuration. It has all hosts as voters, and no servers (ADR 0079). Its feature
+// level names the messages, rules and file formats by which all hosts work (ADR 0086).
 
 import type { CoreConfig } from './config.js';
+import type { GroupState } from './group-state.js';
 
 /** Not a valid group name, so it cannot collide with one. */
 export const CLUSTER = '@cluster';
@@ -25,4 +27,19 @@ export function clusterConfig(
     minHealthyReplicas: null,
     parallelSyncs: 1,
   };
+}
+
+/** The levels that a build supports, both included. */
+export interface Levels {
+  readonly oldest: number;
+  readonly newest: number;
+}
+
+export function supportsLevel({ oldest, newest }: Levels, level: number): boolean {
+  return oldest <= level && level <= newest;
+}
+
+/** The level in force, and that of a proposal, which any later leader must complete. */
+export function levelsIn(groupState: GroupState | null): readonly number[] {
+  return [groupState?.value?.level, groupState?.proposal?.level].filter((level) => level !== undefined);
 }

@@ -1,7 +1,7 @@
 // A group's settings, and the intervals and timeouts derived from them.
 
 import type { MonitorId, ServerId } from './ids.js';
-import type { Levels } from './levels.js';
+import type { Levels } from './cluster.js';
 import type { Rule } from './switchable-rules.js';
 
 export interface CoreConfig {

@@ -103,7 +103,7 @@ export const MAX_VALUE_LENGTH = 300_000;
 
 /** A suspension of automatic failover. */
 export interface Pause {
-  /** How long it lasts. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
+  /** How long it lasts. The monitors count this time on their monotonic clocks (`maintenance/pause.ts`). */
   readonly forMs: number;
   /** The planned end, for display only: Unix time in ms, by the clock of the monitor that received the request. */
   readonly untilUnixMs: number;

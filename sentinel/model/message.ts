@@ -2,7 +2,7 @@
 
 import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { Levels } from './levels.js';
+import type { Levels } from './cluster.js';
 import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
 import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
 import type { Change } from './request.js';

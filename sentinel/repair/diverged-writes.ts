@@ -2,13 +2,13 @@
 
 import { isLocalServer } from '../kernel/index.js';
 import { forkOf } from '../model/position.js';
-import { hasOwnWrites, withholdsFullSyncs } from '../detection/full-sync.js';
-import { canBeHeldBack, hasFreshReport } from '../detection/successor.js';
+import { hasOwnWrites, withholdsFullSyncs } from '../data/full-sync.js';
+import { canBeHeldBack, hasFreshReport } from '../successor/successor.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
-import { healthOf, isDiscardable, positionOf } from '../state/server-health.js';
+import { healthOf, isDiscardable, positionOf } from '../state/health.js';
 
 export const SAVE_RETRY_MS = 10_000;
 

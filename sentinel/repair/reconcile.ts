@@ -2,21 +2,20 @@
 
 import { isDue } from '../state/timers.js';
 import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
-import { isRestoredByHand } from '../detection/restored.js';
+import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
 import { isChangingMembers, type LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { canActOn, isAwaitingVoters, isPresent, liveVoters, mutedReason, usableVoters } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { currentRestore } from '../state/restore.js';
+import { currentRestore } from '../maintenance/restore.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
-import { awaitsSave, withholdsFullSyncs } from '../detection/full-sync.js';
+import { awaitsSave, withholdsFullSyncs } from '../data/full-sync.js';
 import { emit, emitEvent, type Correction, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';
-import { hasLostData } from '../detection/lost-data.js';
-import { isReachable } from '../detection/successor.js';
-import { healthOf, stableMaster } from '../state/server-health.js';
-import { failedServer } from '../state/pause.js';
+import { isReachable } from '../successor/successor.js';
+import { healthOf, stableMaster } from '../state/health.js';
+import { failedServer } from '../maintenance/pause.js';
 
 /** Retry interval for a `follow` command. Until then it counts as a sync in progress. */
 const FOLLOW_RETRY_MS = 5000;

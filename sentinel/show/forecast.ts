@@ -1,22 +1,22 @@
 // Predicts who would be promoted, what losing each host would do, and how long a failover could take.
 
 import { isMember, serversOf, votersOf, localMonitorOf, freeAtMs } from '../kernel/index.js';
-import { successors, whyExcluded, isReachable } from '../detection/successor.js';
-import type { Exclusion } from '../detection/selection.js';
-import { pastFailureOf, type PastFailure } from '../detection/past-failures.js';
+import { successors, whyExcluded, isReachable } from '../successor/successor.js';
+import type { Exclusion } from '../successor/selection.js';
+import { pastFailureOf, type PastFailure } from '../detection/failures.js';
 import { hasQuorum, minReplicas, voterCounts, usableVoters } from '../members/members.js';
 import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { State } from '../state/state.js';
 import { isDisarmed, isUnstoppable } from '../lease/disarm.js';
-import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
+import { ANNOUNCE_TIMEOUT_MS } from '../master/writable.js';
 import { requestedLengthMs } from '../lease/lease-length.js';
-import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
-import { currentBackoff, type Backoff } from '../detection/confirmation.js';
+import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../links/pace.js';
+import { currentBackoff, type Backoff } from '../master/confirmation.js';
 import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/group-state.js';
-import { pauseNotice, isDrained } from '../state/pause.js';
-import { healthOf, stableMaster, masterHealth, type ServerHealth } from '../state/server-health.js';
+import { pauseNotice, isDrained } from '../maintenance/pause.js';
+import { healthOf, stableMaster, masterHealth, type ServerHealth } from '../state/health.js';
 import { viewsOf } from '../detection/verdict.js';
 
 /** Computed from this monitor's view by the same functions that make the real decisions. */

@@ -2,7 +2,7 @@
 
 import { isMember, localMonitorOf, ownRemoval, serversOf, votersOf, masterFence } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
-import { isRestoredByHand } from '../detection/restored.js';
+import { isRestoredByHand, hasLostData, isMasterStillBest } from '../data/lost-data.js';
 import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import { virtualAddressNotes } from '../fencing/virtual-address.js';
@@ -15,20 +15,20 @@ import {
   isLossUnconfirmed,
   awaitsOperator,
   type Backoff,
-} from '../detection/confirmation.js';
-import { currentFailure, currentPause, isDrained, pauseNotice } from '../state/pause.js';
+} from '../master/confirmation.js';
+import { currentFailure, currentPause, isDrained, pauseNotice } from '../maintenance/pause.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, liveVoters, mutedReason, voterCounts } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
-import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
-import { isOverloaded, isTooLate, loadOf } from '../members/pace.js';
+import { unmanagedReplicasOf } from '../fencing/replica-minimum.js';
+import { isOverloaded, isTooLate, loadOf } from '../links/pace.js';
 import { viewsOf, sortedViews, type SeenView } from '../detection/verdict.js';
 import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
 import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
-import { currentRestore } from '../state/restore.js';
+import { currentRestore } from '../maintenance/restore.js';
 import type { State } from '../state/state.js';
-import { bestForcible, masterNotStopped } from '../detection/force.js';
+import { bestForcible, masterNotStopped } from '../successor/force.js';
 import {
   hasLostWrites,
   healthierSuccessor,
@@ -39,14 +39,13 @@ import {
   hasNoSuccessor,
   successors,
   whyUnfit,
-} from '../detection/successor.js';
-import { healthOf, stableMaster, positionOf } from '../state/server-health.js';
+} from '../successor/successor.js';
+import { healthOf, stableMaster, positionOf } from '../state/health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';
 import type { MasterNotStopped, ReplicaEligibility, MuteCause } from '../model/outcome.js';
-import { awaitedServers } from '../detection/high-water-mark.js';
-import { hasLostData, isMasterStillBest } from '../detection/lost-data.js';
+import { awaitedServers } from '../data/high-water-mark.js';
 
 export type Note =
   | VirtualAddressNote

@@ -11,12 +11,12 @@ import { statusOf, type Status } from './status.js';
 import { isNeverPromoted } from '../model/config.js';
 import { hasQuorum, isPresent, needed, quorumOf, masterMonitor, heartbeatOf } from '../members/members.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
-import { soleMaster } from '../detection/successor.js';
+import { soleMaster } from '../successor/successor.js';
 import { isServerOdown, sortedViews, type SeenView } from '../detection/verdict.js';
 import { heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
-import { healthOf, viewOf, masterHealth } from '../state/server-health.js';
+import { healthOf, viewOf, masterHealth } from '../state/health.js';
 
 export interface GroupSnapshot {
   readonly group: string;
@@ -43,7 +43,7 @@ export interface GroupSnapshot {
   readonly former: readonly Former[];
   /** The voters after the membership change that is in progress; null if there is none. */
   readonly nextVoters: readonly MonitorId[] | null;
-  /** State of this monitor's own part in a failover (a state of sentinel/failover/transitions.ts). */
+  /** State of this monitor's own part in a failover (a state of sentinel/leader/transitions.ts). */
   readonly leadership: string;
   /** The monitor that leads now, as far as this one knows. */
   readonly leader: MonitorId | null;

@@ -1,21 +1,20 @@
 // Derives each server's status from all monitors' views.
 
 import { localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
-import { isRestoredByHand } from '../detection/restored.js';
+import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
 import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
 import { activityOf } from '../detection/activity.js';
-import { knownLag } from '../detection/force.js';
-import { hasLostData } from '../detection/lost-data.js';
-import { isAnswering } from '../detection/successor.js';
+import { knownLag } from '../successor/force.js';
+import { isAnswering } from '../successor/successor.js';
 import { isSuspected, isLost, sortedViews, type SeenView } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { isDisarmed } from '../lease/disarm.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
-import { healthOf } from '../state/server-health.js';
-import { failedServer } from '../state/pause.js';
+import { healthOf } from '../state/health.js';
+import { failedServer } from '../maintenance/pause.js';
 import { concernsIn } from './notes.js';
 
 /**

@@ -1,4 +1,4 @@
-// The states and tasks of the leadership state machine. Its transitions are in failover/transitions.ts.
+// The states and tasks of the leadership state machine, and its delegated actions. The rules are in leader/.
 
 import type { DelegatedAction, Action } from '../model/action.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';

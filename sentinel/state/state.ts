@@ -2,7 +2,7 @@
 
 import { VirtualAddressHold, Tenure, Guard } from './master.js';
 import { NEVER, type Timer } from './timers.js';
-import type { ServerHealth } from './server-health.js';
+import type { ServerHealth } from './health.js';
 import { send, type KernelView, type StandingView } from '../kernel/index.js';
 import type { EventData } from '../model/event.js';
 import { periodsOf, type CoreConfig, type Periods, type LeaseLength } from '../model/config.js';
@@ -10,8 +10,8 @@ import { RemoteActions, type Leadership } from './leadership.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
-import type { Random } from './random.js';
-import type { Liveness } from './liveness-state.js';
+import type { Random } from '../model/random.js';
+import type { Liveness } from './liveness.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
@@ -243,7 +243,7 @@ export function isUnderway(request: PendingRequest): boolean {
   return request.to === null && request.evaluateAfterMs === null;
 }
 
-/** What `show/lasting-events.ts` saw at its last check. */
+/** What `show/announcements.ts` saw at its last check. */
 class Lasting {
   checkedAtMs = NEVER;
   /** Since when the master refuses writes, and whether that was reported; null while it takes them. */

@@ -1,6 +1,6 @@
 // Builds a watched group's snapshot, in the same form as a led group's.
 
-import type { ServerHealth } from '../state/server-health.js';
+import type { ServerHealth } from '../state/health.js';
 import type { SeenView } from '../detection/verdict.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';

@@ -6,8 +6,8 @@ import type { CoreConfig, Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation } from '../model/message.js';
-import type { Liveness } from '../state/liveness-state.js';
-import { viewOf, type ServerHealth } from '../state/server-health.js';
+import type { Liveness } from '../state/liveness.js';
+import { viewOf, type ServerHealth } from '../state/health.js';
 
 /** Times are monotonic ms. */
 export interface Watch extends Clock {

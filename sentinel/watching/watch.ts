@@ -1,7 +1,7 @@
 // The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
 
 import { unixMs } from '../state/state.js';
-import { ServerHealth } from '../state/server-health.js';
+import { ServerHealth } from '../state/health.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { periodsOf, type CoreConfig } from '../model/config.js';
 import type { EventData } from '../model/event.js';
@@ -9,8 +9,8 @@ import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
-import { forgetSilence, evaluateHealth, onProbed, healthEvent } from '../state/detector.js';
-import type { Liveness } from '../state/liveness-state.js';
+import { forgetSilence, evaluateHealth, onProbed, healthEvent } from '../detection/detector.js';
+import type { Liveness } from '../state/liveness.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
 import { freshObservations, heardAtMs, ownObservation, type Watch, type WatchEffect } from './watch-state.js';
 import { concernsIn } from '../show/notes.js';

@@ -2,7 +2,7 @@
 // records, reports and heartbeats.
 
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
-import { stepLiveness, type LivenessInput } from '../../../sentinel/members/liveness.js';
+import { stepLiveness, type LivenessInput } from '../../../sentinel/links/liveness.js';
 import type { Action, ActionResult } from '../../../sentinel/model/action.js';
 import { smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';

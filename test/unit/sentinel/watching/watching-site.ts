@@ -3,7 +3,7 @@ import type { MonitorId, ServerId } from '../../../../sentinel/model/ids.js';
 import type { Input } from '../../../../sentinel/model/input.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
 import type { GroupSnapshot } from '../../../../sentinel/show/snapshot.js';
-import { createLiveness, linkTo } from '../../../../sentinel/state/liveness-state.js';
+import { createLiveness, linkTo } from '../../../../sentinel/state/liveness.js';
 import { deadline } from '../../../../sentinel/state/timers.js';
 import { watchSnapshot } from '../../../../sentinel/watching/watch-snapshot.js';
 import type { Watch, WatchEffect } from '../../../../sentinel/watching/watch-state.js';

@@ -1,0 +1,247 @@
+// Tracks the master's highest known position, far below which neither a successor nor the master itself may fall, and
+// the highest timeline, so that a promotion never reuses a number.
+
+import { stableMaster, type ServerHealth } from '../state/health.js';
+import { isEnough, localMonitorOf, kernel } from '../kernel/index.js';
+import { highWaterMarkPeriodMs } from '../links/pace.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import {
+  confirmedPosition,
+  furthest,
+  hasAncestor,
+  hasDiverged,
+  lagBehind,
+  reachIn,
+  sharedLineage,
+} from '../model/position.js';
+import type { Position, ServerReport } from '../model/report.js';
+import { missingMs } from '../detection/detector.js';
+import { currentPause } from '../maintenance/pause.js';
+import { isDataReplaced } from '../maintenance/restore.js';
+import { emitEvent, type State } from '../state/state.js';
+import { isReplayed } from '../detection/activity.js';
+import {
+  hasLostData,
+  hasRestarted,
+  isAlone,
+  isFixedMasterAhead,
+  isKnownBehind,
+  isKnownStale,
+  othersOf,
+} from './lost-data.js';
+import { canBeHeldBack, lacksData, successors } from '../successor/successor.js';
+import { viewsOf } from '../detection/verdict.js';
+
+interface Reports {
+  readonly before: ServerReport | null;
+  readonly report: ServerReport;
+}
+
+/** A large jump counts only once a second report confirms it. Persisted at most once a second. */
+export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
+  if (stableMaster(state) !== health.server || report.role !== 'master' || isDataReplaced(state)) return;
+  if (hasDroppedPartialRecord(state, { before, report }))
+    kernel.saveAnnotations(state, { highWaterMark: report.position });
+  if (report.position === null || hasLostData(state, health)) return;
+  if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
+  health.isRestarted = false;
+  // The previous report is irrelevant if the server has since copied other data.
+  const earlier = before?.position ?? null;
+  const known = earlier !== null && !hasDiverged(report.position, earlier) ? earlier : state.record.highWaterMark;
+  const position = isAlone(state)
+    ? report.position
+    : confirmedPosition(known, report.position, state.config.maxLagBytes);
+  if (position !== report.position) health.isReportWanted = true;
+  if (isKnownBehind(state.record.highWaterMark, position)) reportLoss(state, health.server, position);
+  remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
+}
+
+/**
+ * Whether a process that had all the data has forked below the high-water mark. The old master's stream may end in a
+ * partial record, which PostgreSQL counts as received but drops when it forks. That loses no write.
+ */
+function hasDroppedPartialRecord(state: State, { before, report }: Reports): boolean {
+  const { highWaterMark } = state.record;
+  if (highWaterMark === null || report.position === null || before?.instance !== report.instance) return false;
+  const isForked =
+    report.position.ancestors[0]?.lineage === highWaterMark.lineage && hasDiverged(report.position, highWaterMark);
+  return isForked && before.position?.lineage === highWaterMark.lineage && !lacksData(state, before);
+}
+
+/**
+ * Whether to adopt the lineage started by a restart: a replica follows it, or it has more writes than a failover may
+ * lose. Until then, replicas on the old lineage can still replace the master. If they are all down and the master is
+ * missing nothing, one write suffices, because after another restart it may no longer list the old lineage.
+ */
+function isNewLineageSettled(state: State, master: ServerHealth, position: Position): boolean {
+  const { highWaterMark } = state.record;
+  const writtenBytes = position.offset - (highWaterMark === null ? 0 : (reachIn(highWaterMark, position) ?? 0));
+  if (isAlone(state) || writtenBytes > state.config.maxLagBytes) return true;
+  const others = othersOf(state, master);
+  if (others.some(({ report }) => report?.position?.lineage === position.lineage)) return true;
+  const known = [highWaterMark, ...others.map(({ report }) => report?.position ?? null)];
+  const lacksNothing = known.every((each) => each === null || !hasDiverged(position, each));
+  return writtenBytes > 0 && lacksNothing && others.every(({ isDown }) => isDown);
+}
+
+function remember(state: State, highWaterMark: Position): void {
+  const before = state.record.highWaterMark;
+  const isSame = highWaterMark.lineage === before?.lineage && highWaterMark.offset === before.offset;
+  if (isSame && !state.isHighWaterMarkUnsaved) return;
+  const isRecent = before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
+  state.isHighWaterMarkUnsaved = isRecent || isIdleGrowth(state, highWaterMark);
+  if (state.isHighWaterMarkUnsaved) return kernel.annotate(state, { highWaterMark });
+  state.highWaterMarkSavedAtMs = state.now;
+  kernel.saveAnnotations(state, { highWaterMark });
+}
+
+/** Even without writes a master sends its replicas a few bytes now and then. */
+const IDLE_GROWTH = { maxBytes: 1024, lagFraction: 1 / 16 };
+
+/** Whether a sleeping group has advanced too little to be worth a disk write. */
+function isIdleGrowth({ sleep, durable: { highWaterMark }, config }: State, { lineage, offset }: Position): boolean {
+  if (sleep.phase !== 'asleep' || highWaterMark?.lineage !== lineage) return false;
+  return offset - highWaterMark.offset < Math.min(IDLE_GROWTH.maxBytes, IDLE_GROWTH.lagFraction * config.maxLagBytes);
+}
+
+/** A master restored from an RDB snapshot or backup never reaches the high-water mark of its former lineage. */
+function nextHighWaterMark(highWaterMark: Position | null, position: Position): Position {
+  return highWaterMark !== null && hasDiverged(position, highWaterMark)
+    ? position
+    : (furthest(highWaterMark, position) ?? position);
+}
+
+/**
+ * Accepts the master's remaining data as authoritative once no other server can have better data, as after a power cut
+ * in which each started a new lineage, or if a failover could not win an election anyway.
+ */
+export function maybeAcceptLoss(state: State, health: ServerHealth): void {
+  const position = health.report?.position ?? null;
+  if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
+  if (isDataReplaced(state)) return;
+  const missed = missedHighWaterMark(state, position);
+  if (missed !== null) return kernel.saveAnnotations(state, { highWaterMark: missed });
+  if (othersOf(state, health).some((other) => isExpected(state, other))) health.expectedAtMs = state.now;
+  const waitedMs = state.now - (health.downSinceMs ?? state.now);
+  const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
+  if (!isOutvoted && awaitedServers(state, health).length > 0) return;
+  health.isRestarted = false;
+  // A replica that has already copied the master says nothing about what was lost.
+  const isRestartedToo = (other: ServerHealth): boolean =>
+    isNoBetter(state, other, health) && other.report?.position?.lineage !== position.lineage;
+  if (isKnownStale(state, health) || !othersOf(state, health).every(isRestartedToo))
+    reportLoss(state, health.server, position);
+  kernel.saveAnnotations(state, { highWaterMark: position });
+}
+
+/**
+ * The mark of a peer that has seen a promotion which this monitor has missed; null if there is none. By its own mark, this
+ * monitor would take the diverged writes of the former master for writes that the restarted one has lost.
+ */
+function missedHighWaterMark({ peers, record: { highWaterMark } }: State, master: Position): Position | null {
+  if (highWaterMark === null) return null;
+  const marks = [...peers.values()].flatMap(({ heartbeat }) => heartbeat?.highWaterMark ?? []);
+  return marks.find((mark) => hasAncestor(master, mark) && hasAncestor(mark, highWaterMark)) ?? null;
+}
+
+/**
+ * The servers that may have better data than a master that has lost some. No timeout ends the wait of a master that is
+ * known to be stale, unless nothing can hold it back anyway.
+ */
+export function awaitedServers(state: State, master: ServerHealth): readonly ServerId[] {
+  const better = othersOf(state, master).filter((other) => !isNoBetter(state, other, master));
+  const awaited = better.map(({ server }) => server);
+  const hasWaited = (sinceMs: number): boolean => state.now - sinceMs > state.config.rebootAfterMs;
+  const downSinceMs = master.downSinceMs ?? state.now;
+  if (!canBeHeldBack(state, master.server)) return hasWaited(downSinceMs) ? [] : awaited;
+  if (isFixedMasterAhead(state, master) && better.every((other) => other.isDown || isFinal(state, other, master)))
+    return [];
+  const [{ highWaterMark }, position] = [state.record, master.report?.position ?? null];
+  const isComparable = highWaterMark !== null && position !== null && reachIn(highWaterMark, position) !== null;
+  if (isComparable || isKnownStale(state, master)) return awaited;
+  return hasWaited(Math.max(downSinceMs, master.expectedAtMs)) ? [] : awaited;
+}
+
+/**
+ * Whether the server is loading, is silent on a running host as during its final save, or would replace the master but
+ * for a pause.
+ */
+function isExpected(state: State, { server, loadingSinceMs, unansweredSinceMs }: ServerHealth): boolean {
+  if (unansweredSinceMs === null)
+    return loadingSinceMs !== null || (currentPause(state) !== null && successors(state).includes(server));
+  const localMonitor = localMonitorOf(state, server);
+  const evidence = viewsOf(state, server).find(({ monitor }) => monitor === localMonitor)?.view.evidence;
+  return evidence === 'silent' || evidence === 'loading';
+}
+
+/** Reports how far a successor's best position falls short of the voters' high-water mark. Call before moving it. */
+export function maybeReportLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
+  const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
+  const known = positions.filter((position) => position !== null);
+  if (known.length > 0) reportShortfall(state, server, highWaterMark, known);
+}
+
+/** For a master that keeps its role. The marks of the last election may be older than its snapshot. */
+function reportLoss(state: State, server: ServerId, position: Position): void {
+  reportShortfall(state, server, state.record.highWaterMark, [position]);
+}
+
+function reportShortfall(state: State, server: ServerId, mark: Position | null, positions: readonly Position[]): void {
+  if (mark === null || mark.offset === 0) return;
+  const lags = positions.flatMap((position) => lagBehind(mark, position) ?? []);
+  const bytes = lags.length === 0 ? null : Math.min(...lags);
+  if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
+}
+
+/**
+ * Whether so many voters accept the master's current lineage that the rest cannot elect a leader. If this monitor has
+ * fenced the master, they have evidence against it too, and only their high-water marks show what they accept.
+ */
+function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Position): boolean {
+  const hasAdopted = (monitor: MonitorId) => state.peers.get(monitor)?.heartbeat?.highWaterMark?.lineage === lineage;
+  const accepting = viewsOf(state, master).filter(
+    ({ monitor, view }) => view.position?.lineage === lineage && (view.evidence === null || hasAdopted(monitor)),
+  );
+  return !isEnough(state, (voter) => accepting.every(({ monitor }) => monitor !== voter));
+}
+
+/**
+ * Whether the server responds and has no more of the old lineage than the master. Data that cannot be compared, as from
+ * an append-only file, may be better than data that is known to be stale: the other server's, or the master's.
+ */
+function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
+  const { highWaterMark } = state.record;
+  const { report, unansweredSinceMs, loadingSinceMs } = other;
+  if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
+  if (highWaterMark === null || report.position === null) return false;
+  const [reach, own] = [reachIn(highWaterMark, report.position), master.report?.position ?? null];
+  if (reach === null) {
+    const isCopy = report.position.lineage === own?.lineage;
+    return isCopy || report.hasData === false || (master.report?.hasData === true && !isKnownStale(state, master));
+  }
+  if (!isFinal(state, other, master) || own === null) return false;
+  return isReplayed(state, master) ? reach < highWaterMark.offset : reach <= (reachIn(highWaterMark, own) ?? -1);
+}
+
+/** An earlier report may omit writes that were in flight. */
+function isFinal(state: State, { reportedAtMs }: ServerHealth, master: ServerHealth): boolean {
+  return (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
+}
+
+/** Ignores servers whose data is unrelated to the group's. */
+export function noteTimeline(state: State, server: ServerId, { timeline, position }: ServerReport): void {
+  const { groupState, highWaterMark, highestTimeline = 0 } = state.record;
+  if (timeline === undefined || timeline <= highestTimeline) return;
+  const isOfGroup = highWaterMark !== null && position !== null && sharedLineage(highWaterMark, position) !== null;
+  if (isOfGroup || server === groupState?.master) raiseTimeline(state, timeline);
+}
+
+/**
+ * Records a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local
+ * monitor learns of every timeline that a majority knows.
+ */
+export function raiseTimeline(state: State, timeline: number): void {
+  if (timeline <= (state.record.highestTimeline ?? 0)) return;
+  kernel.saveAnnotations(state, { highestTimeline: timeline });
+  state.isHeartbeatDue = true;
+}

@@ -1,0 +1,150 @@
+// Decides whether an operator's request is valid, already satisfied, or possible now.
+
+import { conflictOf, mayStore } from '../leader/outcomes.js';
+import { isMember, serversOf, votersOf } from '../kernel/index.js';
+import { isDataReplaced } from '../maintenance/restore.js';
+import { impossibleMemberChange, invalidMemberChange, noopMemberChange } from './member-checks.js';
+import { isUnstoppable } from '../lease/disarm.js';
+import { isNeverPromoted } from '../model/config.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import { hasQuorum, mutedReason, voterCounts, isMasterFixed } from '../members/members.js';
+import type { Outcome } from '../model/outcome.js';
+import type { Change } from '../model/request.js';
+import { isRefusing } from '../successor/selection.js';
+import { isUnderway, type State } from '../state/state.js';
+import { isReachable, hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
+import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
+import { isSameOrder, type Pause } from '../model/group-state.js';
+import { isUnusable, healthOf, stableMaster, masterHealth } from '../state/health.js';
+import { unchangedPause } from '../maintenance/pause.js';
+
+/** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */
+export function whyInvalid(state: State, change: Change, from: MonitorId | null): Outcome | null {
+  return absence(state) ?? mistake(state, change) ?? whyNoQuorum(state, from);
+}
+
+/** The refusal on a monitor that is not a member: the members ignore its messages. */
+export function absence(state: State): Outcome | null {
+  const { self, group } = state.config;
+  if (isMember(state, self)) return null;
+  return { kind: 'notMember', monitor: self, group, voters: votersOf(state) };
+}
+
+/** Why the request is invalid, or null. */
+function mistake(state: State, change: Change): Outcome | null {
+  if (change.kind === 'add' || change.kind === 'remove') return invalidMemberChange(state, change);
+  if (change.kind === 'store') return mayStore(state) ? null : { kind: 'failoverUnderway' };
+  const known = serversOf(state);
+  const server =
+    change.kind === 'restore' ? change.restore?.server : change.kind === 'force' ? change.server : undefined;
+  if (server !== undefined && !known.includes(server)) return { kind: 'serverUnknown', server, servers: known };
+  if (change.kind !== 'order') return null;
+  const doubled = change.order.find((server, index) => change.order.indexOf(server) !== index);
+  if (doubled !== undefined) return { kind: 'duplicateServer', server: doubled };
+  const unknown = change.order.find((server) => !known.includes(server));
+  if (unknown !== undefined) return { kind: 'serverUnknown', server: unknown, servers: known };
+  const missing = known.filter((server) => !change.order.includes(server));
+  return missing.length === 0 ? null : { kind: 'serversMissing', servers: missing };
+}
+
+/**
+ * Why this monitor cannot lead, or null. A local request (`from` is null) needs only a quorum, because a muted monitor
+ * forwards it.
+ */
+export function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
+  const { self } = state.config;
+  const muted = mutedReason(state, self);
+  if (from !== null && muted !== null) return { kind: 'monitorMuted', monitor: self, cause: muted };
+  return hasQuorum(state) ? null : { kind: 'noQuorum', counts: voterCounts(state) };
+}
+
+/** The outcome if the request is already satisfied, or null. */
+export function settled(state: State, change: Change): Outcome | null {
+  if (change.kind === 'add' || change.kind === 'remove') return noopMemberChange(state, change);
+  if (change.kind === 'pause') return unchangedPause(state, change);
+  // A master that is down keeps its place in the group state, but the request is not fulfilled.
+  const master = stableMaster(state);
+  if (master === null || healthOf(state, master).isDown) return null;
+  if (change.kind === 'force' && change.server === master && !isDataReplaced(state))
+    return { kind: 'masterSettled', master };
+  if (change.kind !== 'order' || !isSameOrder(change.order, serversOf(state)) || master !== change.order[0])
+    return null;
+  return { kind: 'orderSet', order: change.order, master, isNew: false };
+}
+
+/** The other change that is in progress, or null. A forced promotion replaces one that may never end. */
+export function busy(state: State, change: Change): Outcome | null {
+  const { leadership, record } = state;
+  // The table suggests a command as soon as no successor is known, which is before the last report has arrived.
+  if (leadership.state === 'looking' && (leadership.hasReportedNoSuccessor || hasNoSuccessor(state))) return null;
+  if (leadership.state === 'fencing' && change.kind === 'force') return null;
+  if (leadership.state === 'idle' || leadership.state === 'leading') {
+    const { phase = 'stable', next = null } = record.groupState ?? {};
+    return (phase === 'stable' && next === null) || change.kind === 'force' ? null : { kind: 'changeEnding' };
+  }
+  const running = [...state.requests.values()].find(isUnderway);
+  return running === undefined ? { kind: 'failoverUnderway' } : { kind: 'otherRequest', change: running.change };
+}
+
+/** Why the requested change is impossible now; null if it is possible. */
+export function impossible(state: State, change: Change): Outcome | null {
+  const conflict = conflictOf(state, change);
+  if (conflict !== null || change.kind === 'reset' || change.kind === 'store') return conflict;
+  if (change.kind === 'order') return impossibleOrder(state, change.order);
+  if (change.kind === 'add' || change.kind === 'remove') return impossibleMemberChange(state, change);
+  const master = state.record.groupState?.master;
+  if (master === undefined) return { kind: 'noMaster' };
+  if (change.kind === 'restore') return null;
+  if (change.kind === 'pause') return impossiblePause(state, master, change.pause);
+  if (change.kind === 'force') return impossibleForce(state, master, change.server);
+  if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
+  if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterSuspect', master };
+  if (state.isOdown && isUnstoppable(state)) return masterNotStopped(state, master);
+  const fit = successors(state, { ...change, takesFailed: true });
+  if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
+  return serversOf(state).length === 1 ? { kind: 'onlyServer', server: master } : noReplica(state);
+}
+
+/** Force overrides the eligibility rules, but never those that stop the old master from accepting writes. */
+function impossibleForce(state: State, master: ServerId, server: ServerId): Outcome | null {
+  const phase = state.record.groupState?.phase;
+  if (!state.isOdown && phase !== 'promoting') {
+    if (phase === 'switchover') return { kind: 'changeEnding' };
+    const isSuspect = healthOf(state, master).isDown || isDataReplaced(state);
+    return isSuspect ? { kind: 'masterSuspect', master } : { kind: 'masterUp', master, server };
+  }
+  const unfit = whyNotForcible(state, server);
+  return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
+}
+
+/** A pause is recorded under the current master, so a lost one must be replaced first. Resuming triggers that failover. */
+function impossiblePause(state: State, master: ServerId, pause: Pause | null): Outcome | null {
+  if (!state.isOdown) return null;
+  if (pause !== null || isMasterFixed(state) || isUnstoppable(state)) return masterDown(state, master);
+  return successors(state).length > 0 ? null : noReplica(state);
+}
+
+function impossibleOrder(state: State, [first]: readonly ServerId[]): Outcome | null {
+  const master = masterHealth(state);
+  if (first === undefined) return { kind: 'serversMissing', servers: [] };
+  if (master !== null && state.isOdown && isUnusable(master)) return masterDown(state, master.server);
+  if (master?.server !== first && isNeverPromoted(state.config, first))
+    return { kind: 'serverUnfit', server: first, unfit: 'never-promote' };
+  if (master === null || master.server === first)
+    return isReachable(state, first) ? null : { kind: 'serverSilent', server: first };
+  if (master.isDown) return masterDown(state, master.server);
+  const unfit = whyUnfit(state, first);
+  return unfit === null ? writeLoss(state, master.server, [first]) : { kind: 'serverUnfit', server: first, unfit };
+}
+
+/** Refuses a switchover that would make the group unwritable. `fit` lists the eligible servers, best first. */
+function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Outcome | null {
+  const servers = fit.flatMap((server) => {
+    const health = healthOf(state, server);
+    const cause = health.report?.refusal ?? null;
+    return isRefusing(health) && cause !== null ? [{ server, cause }] : [];
+  });
+  // If the master refuses writes too, nothing is lost by the switchover.
+  const isLoss = servers[0]?.server === fit[0] && !isRefusing(healthOf(state, master));
+  return isLoss ? { kind: 'writesWouldEnd', servers } : null;
+}
