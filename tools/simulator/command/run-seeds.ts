@@ -43,9 +43,9 @@ export async function runSeeds(io: Io, simulation: Simulation): Promise<number> 
 }
 
 async function runInThreads(io: Io, simulation: Simulation): Promise<Totals> {
-  // Threads are slow to start, so start no more than there are batches.
-  const count = Math.min(simulation.jobs, Math.ceil(simulation.seeds / BATCH_SEEDS));
-  const runners = count > 1 ? await startRunners(count) : [inlineRunner()];
+  // A thread is slow to start, but its bundle runs faster than the modules do under tsx, even if it is the only one.
+  const batches = Math.ceil(simulation.seeds / BATCH_SEEDS);
+  const runners = batches > 1 ? await startRunners(Math.min(simulation.jobs, batches)) : [inlineRunner()];
   const { nowMs, report } = createProgress(io);
   const onSeed = ({ seeds, failedSeeds }: Totals): void => report(renderProgress(seeds, simulation.seeds, failedSeeds));
   try {
