@@ -49,6 +49,8 @@ export interface Observer {
   readonly onStateLost?: (host: Host) => void;
   /** A record became durable on a monitor's disk. */
   readonly onStored?: (host: Host, record: DurableRecord) => void;
+  /** The state of a monitor's core, or of its links, may have changed. */
+  readonly onStep?: (host: Host) => void;
   /** An effect leaves a monitor. */
   readonly onEffect?: (host: Host, effect: Effect) => void;
   /** A message reached a running monitor. */
@@ -70,6 +72,7 @@ export function combineObservers(all: readonly Observer[]): Observers {
   const starts = all.flatMap(({ onStart }) => onStart ?? []);
   const stateLosses = all.flatMap(({ onStateLost }) => onStateLost ?? []);
   const stored = all.flatMap(({ onStored }) => onStored ?? []);
+  const steps = all.flatMap(({ onStep }) => onStep ?? []);
   const effects = all.flatMap(({ onEffect }) => onEffect ?? []);
   const deliveries = all.flatMap(({ onDelivered }) => onDelivered ?? []);
   const actions = all.flatMap(({ onAction }) => onAction ?? []);
@@ -80,6 +83,7 @@ export function combineObservers(all: readonly Observer[]): Observers {
     onStart: (host) => starts.forEach((hook) => hook(host)),
     onStateLost: (host) => stateLosses.forEach((hook) => hook(host)),
     onStored: (host, record) => stored.forEach((hook) => hook(host, record)),
+    onStep: (host) => steps.forEach((hook) => hook(host)),
     onEffect: (host, effect) => effects.forEach((hook) => hook(host, effect)),
     onDelivered: (to, from, message) => deliveries.forEach((hook) => hook(to, from, message)),
     onAction: (server, action, by) => actions.forEach((hook) => hook(server, action, by)),

@@ -280,11 +280,17 @@ export class Processes {
     const { now } = this.#cluster.scheduler;
     this.#eachGroup(host, (_group, own) => (backlogMs = Math.max(backlogMs, waitedMs(own, now))));
     const liveness = host.state?.liveness;
-    if (liveness !== undefined && liveness.load.backlogMs !== backlogMs)
-      liveness.load = { ...liveness.load, backlogMs };
+    if (liveness === undefined || liveness.load.backlogMs === backlogMs) return;
+    liveness.load = { ...liveness.load, backlogMs };
+    this.#afterLinkStep(host);
+  }
+
+  #afterLinkStep(host: Host): void {
+    this.#eachGroup(host, (group, own) => group.#cluster.observers.onStep(own));
   }
 
   #afterStep(host: Host): void {
+    this.#cluster.observers.onStep(host);
     this.#updateWatchdog(host);
     if (host.state !== null) pushEffects(host.pipeline, takeEffects(host.state), this.#performerOf(host));
     this.#scheduleTicks(host);
@@ -391,6 +397,7 @@ export class Processes {
       this.#eachGroup(host, (group, own) => group.#onLinkEffect(own, effect));
       if (host.state !== state) return;
     }
+    this.#afterLinkStep(host);
     this.#scheduleTick(host, 'links', worldTime(host, livenessDeadline(state.liveness)));
   }
 
