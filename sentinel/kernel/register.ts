@@ -6,7 +6,14 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Heartbeat, Written } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { save, whyMuted, type Annotations } from './disk.js';
-import { configuredQuorum, guardedServer, isEnough, isSameElectorate, localMaster } from './electorate.js';
+import {
+  configuredQuorum,
+  guardedServer,
+  isEnough,
+  isSameElectorate,
+  localMaster,
+  localMonitorOf,
+} from './electorate.js';
 import { dropLease } from './lease.js';
 import { endRenewal, extendPromise, isBoundByFormerVoters, onSameGroupState } from './promises.js';
 import { send, type Kernel, type KernelView } from './state.js';
@@ -47,6 +54,8 @@ function whyNotTheseVoters(kernel: KernelView, before: GroupState, next: GroupSt
     return 'the voters change in one way at a time';
   if (next.soleVoter === undefined || !isRuleOn(kernel.config, 'one-sole-voter')) return null;
   const isKept = next.soleVoter === before.soleVoter && isSameElectorate(next.voters, before.voters);
+  if (!isKept && next.soleVoter !== localMonitorOf(kernel, next.master))
+    return 'only the local monitor of the master decides alone';
   const isFree = before.soleVoter === undefined && before.next === null && isCommittedInTerm(kernel);
   return next.master === before.master && (isKept || isFree)
     ? null

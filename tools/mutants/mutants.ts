@@ -472,6 +472,12 @@ export const MUTANTS: readonly Mutant[] = [
     '!isPlanned',
   ),
   mutant(
+    'only the local monitor of the master decides alone',
+    'kernel/register.ts',
+    '!isKept && next.soleVoter !== localMonitorOf(kernel, next.master)',
+    '!isKept && next.soleVoter === null && localMonitorOf(kernel, next.master) === null',
+  ),
+  mutant(
     'the master changes only by a plan that a majority has stored',
     'kernel/register.ts',
     'next.master === before.target && isCommittedInTerm(kernel)',

@@ -119,6 +119,9 @@ const WRITES: Readonly<Record<string, readonly (readonly [string, () => Bare, Ch
     ['of new voters without a plan', () => leader(5).commit(), REMOVED],
     ['of new voters whose plan is on one disk', () => leader(5).write(REMOVAL), REMOVED],
   ],
+  'only the local monitor of the master decides alone': [
+    ['of another sole voter', () => leader(5, TWO_HOSTS).commit(), { soleVoter: M(7) }],
+  ],
   'the master changes only by a plan that a majority has stored': [
     ['of a new master without a plan', () => leader(6).commit(), REPLACED],
     ['of a new master whose plan is on one disk', () => leader(6).write(FAILOVER), REPLACED],
@@ -145,6 +148,7 @@ const WRITES: Readonly<Record<string, readonly (readonly [string, () => Bare, Ch
 
 const ALLOWED_WRITES: readonly (readonly [string, () => Bare, Change])[] = [
   ['of new voters whose plan both majorities have', () => leader(5).commit(REMOVAL), REMOVED],
+  ["of the master's monitor as the sole voter", () => leader(5, TWO_HOSTS).commit(), { soleVoter: M(5) }],
   ['of a failover right after the election', () => leader(6), FAILOVER],
   ['of a failover from a fenced local master', () => leader(5).commit().fence(), FAILOVER],
   ['of the planned master', () => leader(6).commit(FAILOVER), REPLACED],
