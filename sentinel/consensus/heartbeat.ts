@@ -265,7 +265,7 @@ export function followLinks(state: State): void {
  * Whether this monitor is the master's local monitor, and should have the lease. It keeps that of a silent master until
  * the fence has succeeded, because the master may respond to its clients again at any moment.
  */
-export function wantsLease(state: State): boolean {
+function wantsLease(state: State): boolean {
   const master = state.record.groupState?.master;
   if (master === undefined || !mayRequest(state)) return false;
   return !shouldAbandon(state, master) || (healthOf(state, master).process !== null && state.fence.state !== 'fenced');
@@ -288,7 +288,7 @@ export function reviewRenewals(state: State): void {
   if (!(state.now < given.untilMs && isAllowed) && isRuleOn(config, 'withdraw-grant')) kernel.stopRenewing(state);
 }
 
-export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
+function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
   if (!wantsToGrant(state, from, beat)) return;
   const isRenewed = state.peers.get(from)?.standing?.end === null;
   const recordedMs = Math.min(maxLengthMs(state.config), beat.longestLeaseMs);

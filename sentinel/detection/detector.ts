@@ -1,7 +1,7 @@
 // The failure detector: turns one monitor's probe results into evidence and an sdown verdict.
 
 import type { EventData } from '../model/event.js';
-import { ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import { hasLasted, type Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Evidence } from '../model/message.js';

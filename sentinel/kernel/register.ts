@@ -54,7 +54,7 @@ function whyNotTheseVoters(kernel: KernelView, before: GroupState, next: GroupSt
     return 'the voters change in one way at a time';
   if (next.soleVoter === undefined || !isRuleOn(kernel.config, 'one-sole-voter')) return null;
   const isKept = next.soleVoter === before.soleVoter && isSameElectorate(next.voters, before.voters);
-  if (!isKept && next.soleVoter !== localMonitorOf(kernel, next.master))
+  if (!isKept && next.soleVoter !== (next.master && localMonitorOf(kernel, next.master)))
     return 'only the local monitor of the master decides alone';
   const isFree = before.soleVoter === undefined && before.next === null && isCommittedInTerm(kernel);
   return next.master === before.master && (isKept || isFree)

@@ -200,7 +200,7 @@ export function update(amendments: Amendments, request: string | null = null): U
  * A change of voters goes through joint consensus, and a removal from a synchronous group also takes two versions. Any
  * other change takes one.
  */
-export function memberSteps(state: State, next: Membership): Amendments {
+function memberSteps(state: State, next: Membership): Amendments {
   const isJoint = !isSameElectorate(next.voters, currentVoters(state)) || leavingServer(state, next.order) !== null;
   return isJoint ? { proposed: { next }, decided: { ...next, next: null } } : { proposed: { ...next, next: null } };
 }

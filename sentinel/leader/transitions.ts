@@ -173,7 +173,7 @@ const TABLE: { readonly [S in LeadershipState]: { readonly [K in LeadershipEvent
 };
 
 export const TRANSITIONS: readonly Transition[] = Object.entries(TABLE).flatMap(([from, rows]) =>
-  Object.entries(rows).map(([on, [act, to, why]]) => ({ from, on, to, why, act }) as Transition),
+  Object.entries<Row<never, never>>(rows).map(([on, [act, to, why]]) => ({ from, on, to, why, act }) as Transition),
 );
 
 /** Takes the transition for an event. An event without a transition in the current state is ignored. */

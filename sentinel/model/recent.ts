@@ -23,7 +23,7 @@ export function medianOf(recent: Recent): number {
  * lasting change shows after some measurements.
  */
 export function usualOf(recent: Recent): number {
-  return recent.length < MIN ? 0 : recent.reduce((a, b) => Math.min(a, b));
+  return recent.length < MIN ? 0 : Math.min(...recent);
 }
 
 /** The longest measurement but one; 0 if there are fewer than two. */

@@ -62,7 +62,7 @@ function withAlignedPositions(state: State): State {
   const position = master?.evidence === null ? (master.report?.position ?? null) : null;
   if (position === null) return state;
   const levelled = (health: ServerHealth): ServerHealth =>
-    health.isKeepingUp && health.report !== null ? { ...health, report: { ...health.report, position } } : health;
+    health.isKeepingUp && health.report !== null ? changed(health, { report: { ...health.report, position } }) : health;
   return { ...state, serverHealth: new Map([...state.serverHealth].map(([id, health]) => [id, levelled(health)])) };
 }
 
@@ -196,7 +196,7 @@ function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<Stat
   const reason = peers.get(viewer)?.heartbeat?.unfenceFailure;
   return {
     lastingUnfenceFailure: reason === undefined ? null : { reason, atMs: now },
-    tenure: { ...tenure, unfenceFailures: null },
+    tenure: changed(tenure, { unfenceFailures: null }),
   };
 }
 
@@ -208,9 +208,13 @@ function asSeenBy(state: State, health: ServerHealth, viewer: MonitorId): Server
   const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
   const kind = localMonitorOf(state, health.server) === viewer ? (view?.fault ?? null) : null;
   const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
-  return { ...health, fault, answeredAtMs: isReachable(state, health.server) ? state.now : null };
+  return changed(health, { fault, answeredAtMs: isReachable(state, health.server) ? state.now : null });
 }
 
 function silenced(health: ServerHealth, now: number): ServerHealth {
-  return { ...health, isDown: true, evidence: 'silent', downSinceMs: now, unansweredSinceMs: now };
+  return changed(health, { isDown: true, evidence: 'silent', downSinceMs: now, unansweredSinceMs: now });
+}
+
+function changed<T>(original: T, change: Partial<T>): T {
+  return { ...original, ...change };
 }

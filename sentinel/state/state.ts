@@ -129,7 +129,7 @@ export interface Start {
 }
 
 /** Measurements of latency, and the backoff. Disks and network are assumed to be fast until measured. */
-export class Pace {
+class Pace {
   /**
    * The sequence number of the last heartbeat. It starts at the Unix time in ms, so that a late reply to an earlier run
    * cannot match; no run sends more than one per ms.
@@ -151,7 +151,7 @@ export class Pace {
 }
 
 /** How far the group is on its way to sleep. */
-export class Sleep {
+class Sleep {
   /** `quiet`: nothing is happening here, but the voters have not all confirmed that yet. */
   phase: 'awake' | 'quiet' | 'asleep' = 'awake';
   /** What the heartbeats have said since the one with the number `sinceSeq`; null while awake. */

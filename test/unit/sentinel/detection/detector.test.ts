@@ -1,7 +1,14 @@
 import { expect } from 'chai';
-import type { ServerHealth } from '../../../../sentinel/state/health.js';
+import { ServerHealth } from '../../../../sentinel/state/health.js';
 import { periodsOf, smallGroup, type CoreConfig } from '../../../../sentinel/model/config.js';
-import { forgetSilence, evaluateHealth, missingMs, onProbed, suspicionMs, type HealthContext } from '../../../../sentinel/detection/detector.js';
+import {
+  forgetSilence,
+  evaluateHealth,
+  missingMs,
+  onProbed,
+  suspicionMs,
+  type HealthContext,
+} from '../../../../sentinel/detection/detector.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
 import { M, S, reportOf } from '../../../kit/worlds/lab.js';
 
@@ -95,7 +102,7 @@ describe('detector', () => {
   }
 
   it('reports changes, and only changes', () => {
-    const health = newHealth(S(5), 0);
+    const health = new ServerHealth(S(5), 0);
     const moment = (now: number) => ({ config, periods: periodsOf(config), timers: new Map(), now });
     expect(evaluateHealth(health, near, moment(0))).to.equal(false);
     onProbed(health, { kind: 'refused' }, 1);
@@ -130,7 +137,7 @@ describe('detector', () => {
 
 /** `0?` is a probe sent at 0 ms, `1:refused` a response at 1 ms, `900` a moment at which the server is evaluated. */
 function watch(from: HealthContext, steps: string): ServerHealth {
-  const health = newHealth(S(5), 0);
+  const health = new ServerHealth(S(5), 0);
   for (const [, time, mark, answer] of steps.matchAll(/(\d+)([?:]?)(\w*)/g)) {
     const now = Number(time);
     if (mark === '?') health.askedAtMs = now;

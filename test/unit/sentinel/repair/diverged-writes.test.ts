@@ -109,7 +109,7 @@ describe('saving the diverged writes of a returning server', () => {
       lab.lose(6);
       const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = report): void => {
         for (let passedMs = 0; passedMs < ms; passedMs += 50) {
-          lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
+          peerOf(lab, 6).isLinked = false;
           lab.hear(7, heartbeatOf(lab)).see(5, MASTER).see(6, seen).pass(50);
         }
       };

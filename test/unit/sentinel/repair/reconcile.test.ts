@@ -72,10 +72,9 @@ describe('reconciling servers', () => {
   it('repoints no more replicas at a time than may sync from the master', () => {
     const lab = Lab.healthy({ self: 5, settings: { parallelSyncs: 1 } });
     lab.lose(6).lose(7);
-    lab.state.peers.set(M(7), { ...peerOf(lab), heardAtMs: lab.now });
+    peerOf(lab).heardAtMs = lab.now;
     for (let n = 0; n < 30; n++) {
-      lab.state.peers.set(M(7), {
-        ...peerOf(lab),
+      Object.assign(peerOf(lab), {
         isLinked: true,
         heardAtMs: lab.now,
         heartbeatAtMs: lab.now,
