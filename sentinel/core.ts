@@ -1,5 +1,6 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
+import { healthOf } from './state/servers.js';
 import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './requests/queue.js';
 import { isMember, votersOf, createKernel, kernel } from './kernel/index.js';
 import {
@@ -54,7 +55,6 @@ import { evaluateMaster } from './detection/verdict.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './maintenance/pause.js';
-import { healthOf } from './state/health.js';
 import { emitEvent, Peer, PolicyState, type State, type Start } from './state/state.js';
 import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
 import { maybeTilt } from './scheduling/tilt.js';

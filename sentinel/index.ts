@@ -2,8 +2,8 @@
 
 export { withFetchedAncestry } from './model/action.js';
 export type { Action, ActionResult, DelegatedAction, LastResort, Requester, ServerAction } from './model/action.js';
-export { CLUSTER, clusterConfig, levelsIn, supportsLevel, type Levels } from './model/cluster.js';
-export { smallGroup, type CoreConfig, type LeaseLength } from './model/config.js';
+export { CLUSTER, clusterConfig, levelsIn, supportsLevel } from './model/cluster.js';
+export { smallGroup, type CoreConfig, type LeaseLength, type Levels } from './model/config.js';
 export type { Effect, FullSyncRule } from './model/effect.js';
 export type { EventData, FailoverSummary, GroupEvent, Removal } from './model/event.js';
 export { MAX_MEMBERS, MAX_VALUE_LENGTH } from './model/group-state.js';

@@ -1,5 +1,6 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
+import { healthOf, masterHealth } from '../state/servers.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { acknowledgementsStep } from '../synchronous/acknowledgements.js';
@@ -52,7 +53,7 @@ import {
   isNearHighWaterMark,
 } from '../successor/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
-import { isUnusable, healthOf, masterHealth, canReport } from '../state/health.js';
+import { isUnusable, canReport } from '../state/health.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
 const JITTER_MS = 40;

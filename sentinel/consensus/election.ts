@@ -1,5 +1,6 @@
 // When to grant a vote that the kernel allows, and when to give up an election. README.md lists the voting rules.
 
+import { healthOf, stableMaster } from '../state/servers.js';
 import { startTimer } from '../state/timers.js';
 import { invariant } from '../model/invariant.js';
 import {
@@ -27,7 +28,7 @@ import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../maintenance/pause.js';
-import { isUnusable, healthOf, stableMaster } from '../state/health.js';
+import { isUnusable } from '../state/health.js';
 
 /**
  * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which

@@ -1,6 +1,7 @@
 // Sends and receives heartbeats, which carry a monitor's view of the servers and its lease request. The heartbeats of
 // the links repeat them, until the conditions of a renewal no longer hold.
 
+import { healthOf, viewOf, masterHealth } from '../state/servers.js';
 import { startTimer, isDue } from '../state/timers.js';
 import {
   abstainsUntilMs,
@@ -27,7 +28,6 @@ import { linkTo, crowding } from '../state/liveness.js';
 import { onPeerPaused, pausedMs } from '../maintenance/pause.js';
 import { localVerdict, localUnfenceFailure } from '../detection/failures.js';
 import { raiseTimeline } from '../data/high-water-mark.js';
-import { healthOf, viewOf, masterHealth } from '../state/health.js';
 import { emitEvent, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';

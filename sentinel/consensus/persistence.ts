@@ -40,7 +40,7 @@ export function checkForStaleState(state: State, from: MonitorId, beat: Heartbea
     const epochs = { remembered: reported, promised: record.promised };
     emitEvent(state, { kind: 'stateOutdated', monitor: config.self, by: from, ...epochs });
   }
-  const isSameVersion = compareGroupStates(record.groupState, version) === 0;
+  const isSameVersion = version !== null && compareGroupStates(record.groupState, version) === 0;
   if (isSameVersion && master !== (record.groupState?.master ?? null)) state.disputed = { by: from, atMs: state.now };
 }
 

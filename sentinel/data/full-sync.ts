@@ -1,12 +1,12 @@
 // Keeps a replica that resynchronizes by itself from overwriting writes that only it has (ADR 0056).
 
+import { healthOf, positionOf } from '../state/servers.js';
 import { serversOf } from '../kernel/index.js';
 import type { FullSyncRule } from '../model/effect.js';
 import type { ServerId } from '../model/ids.js';
 import { forkOf } from '../model/position.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { hasStream } from '../detection/detector.js';
-import { healthOf, positionOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { canBeHeldBack, isAnswering } from '../successor/successor.js';
 import { viewsOf } from '../detection/verdict.js';

@@ -1,7 +1,8 @@
 // Tracks the master's highest known position, far below which neither a successor nor the master itself may fall, and
 // the highest timeline, so that a promotion never reuses a number.
 
-import { stableMaster, type ServerHealth } from '../state/health.js';
+import { stableMaster } from '../state/servers.js';
+import type { ServerHealth } from '../state/health.js';
 import { isEnough, localMonitorOf, kernel } from '../kernel/index.js';
 import { highWaterMarkPeriodMs } from '../links/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';

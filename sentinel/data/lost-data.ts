@@ -1,12 +1,13 @@
 // Detects a server whose data is not the group's: a master that restarted empty or with old data, or a restored server.
 
+import { healthOf, masterHealth } from '../state/servers.js';
 import { NEVER } from '../state/timers.js';
 import { serversOf, soleVoterOf, isLocalServer } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { hasDiverged, reachIn, lagBehind, sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { currentPause } from '../maintenance/pause.js';
-import { healthOf, masterHealth, canReport, type ServerHealth } from '../state/health.js';
+import { canReport, type ServerHealth } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { isReturning } from '../detection/activity.js';
 import { canBeHeldBack, isAnswering, lacksData, successors } from '../successor/successor.js';

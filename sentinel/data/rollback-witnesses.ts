@@ -1,10 +1,10 @@
 // Decides whether an unfinished failover of a synchronous group may return to the old master. A successor acknowledges
 // writes before the end of its failover is on disk, so witnesses must show that they have received none from it.
 
+import { healthOf, masterHealth } from '../state/servers.js';
 import { serversOf } from '../kernel/index.js';
 import { sharedLineage } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';
-import { healthOf, masterHealth } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { hasFreshReport, peerHighWaterMarks } from '../successor/successor.js';
 import { neededWitnesses } from '../synchronous/witnesses.js';

@@ -1,12 +1,13 @@
 // Tells a busy server from a dead one. Only its local monitor can, by looking at the process, and it tells the others.
 
+import { healthOf, localActivity } from '../state/servers.js';
 import { heartbeatOf } from '../members/members.js';
 import { isLocalServer, localMonitorOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';
 import { missingMs } from './detector.js';
-import { healthOf, localActivity, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import { emit, type State } from '../state/state.js';
 import { viewsOf } from './verdict.js';
 

@@ -1,12 +1,12 @@
 // Combines the monitors' views of a server into the quorum's verdict (odown).
 
+import { healthOf, viewOf } from '../state/servers.js';
 import { isEnough, localMonitorOf, votersOf, soleVoterOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isLive, isNewlyLinked, quorumOf, isMasterFixed } from '../members/members.js';
+import { isLive, isNewlyLinked, quorumOf, isMasterFixed, heartbeatOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
-import { healthOf, viewOf } from '../state/health.js';
 import { currentPause } from '../maintenance/pause.js';
-import { emitEvent, type Peer, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 export interface SeenView {
   readonly monitor: MonitorId;
@@ -50,10 +50,10 @@ export function countAgreeing(state: State, server: ServerId): number {
 }
 
 /** How many voters that are present have a view of the server for which `isSo` is true. */
-export function countViews(state: State, server: ServerId, isSo: (view: View) => boolean): number {
+export function countViews(state: State, server: ServerId, isSo: (view: View, monitor: MonitorId) => boolean): number {
   const voters = votersOf(state);
   return viewsOf(state, server).filter(
-    ({ monitor, view }) => isSo(view) && voters.includes(monitor) && hasSay(state, monitor),
+    ({ monitor, view }) => isSo(view, monitor) && voters.includes(monitor) && hasSay(state, monitor),
   ).length;
 }
 
@@ -74,18 +74,17 @@ export function isReachableByMajority(state: State, server: ServerId): boolean {
  */
 export function mayBeReachableByMajority(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
-  return isEnough(state, (voter) => {
-    const peer = state.peers.get(voter);
-    return (
-      reaching.has(voter) || (peer !== undefined && (isNewlyLinked(state, peer) || isYetToProbe(state, peer, server)))
-    );
-  });
+  return isEnough(
+    state,
+    (voter) => reaching.has(voter) || isNewlyLinked(state, voter) || isYetToProbe(state, voter, server),
+  );
 }
 
 /** Whether the peer is present, and has had neither a response from the server nor a reason to suspect it. */
-function isYetToProbe(state: State, peer: Peer, server: ServerId): boolean {
-  const view = peer.heartbeat?.views.find((each) => each.server === server);
-  return isLive(state, peer) && (view === undefined || (view.role === null && view.evidence === null));
+function isYetToProbe(state: State, peer: MonitorId, server: ServerId): boolean {
+  const views = heartbeatOf(state, peer)?.views;
+  const view = views?.find((each) => each.server === server);
+  return views !== undefined && (view === undefined || (view.role === null && view.evidence === null));
 }
 
 /**
@@ -93,8 +92,7 @@ function isYetToProbe(state: State, peer: Peer, server: ServerId): boolean {
  */
 export function isAboutToAnswer(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
-  const peer = localMonitor === null ? undefined : state.peers.get(localMonitor);
-  if (localMonitor === null || peer === undefined || !isNewlyLinked(state, peer)) return false;
+  if (localMonitor === null || !isNewlyLinked(state, localMonitor)) return false;
   return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(localMonitor);
 }
 

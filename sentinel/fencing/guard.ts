@@ -1,5 +1,6 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
+import { healthOf } from '../state/servers.js';
 import { Guard } from '../state/master.js';
 import { isDue } from '../state/timers.js';
 import {
@@ -29,7 +30,7 @@ import { isComparisonDue } from '../data/lost-data.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../maintenance/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { isUnusable, healthOf } from '../state/health.js';
+import { isUnusable } from '../state/health.js';
 
 /** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };

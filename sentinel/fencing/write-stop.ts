@@ -1,5 +1,6 @@
 // Diagnoses why clients cannot write to a responsive master.
 
+import { healthOf, stableMaster } from '../state/servers.js';
 import { localMonitorOf, serversOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs, holdsLease } from '../lease/lease.js';
@@ -7,7 +8,6 @@ import { hasQuorum, isPresent, minReplicas } from '../members/members.js';
 import { unmanagedReplicasOf } from './replica-minimum.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
-import { healthOf, stableMaster } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { isReachable } from '../successor/successor.js';
 import { unfenceFailureOf } from '../detection/failures.js';

@@ -1,5 +1,6 @@
 // Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
 
+import { masterHealth, positionOf } from '../state/servers.js';
 import { afterChange } from '../members/membership.js';
 import { serversOf } from '../kernel/index.js';
 import { acknowledgementsOf } from '../synchronous/acknowledgements.js';
@@ -10,7 +11,6 @@ import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Underway, Update } from '../state/leadership.js';
-import { masterHealth, positionOf } from '../state/health.js';
 import type { PendingRequest, State } from '../state/state.js';
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */

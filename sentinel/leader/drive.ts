@@ -1,5 +1,6 @@
 // Drives the leadership state machine: derives events from the current state, timeouts and action results.
 
+import { healthOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { haveVotersChanged, isMember, serversOf, isCommitted, whyMuted } from '../kernel/index.js';
 import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
@@ -30,7 +31,6 @@ import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
 import { hasLostWrites } from '../successor/successor.js';
 import type { State } from '../state/state.js';
-import { healthOf } from '../state/health.js';
 import { probeSoon } from '../probes/probe.js';
 import type { Action } from '../model/action.js';
 

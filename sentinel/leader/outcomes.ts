@@ -1,5 +1,6 @@
 // The outcome of the request that a leader executes: its result, or its conflict with the group state.
 
+import { healthOf } from '../state/servers.js';
 import { clamp } from '../model/config.js';
 import { send, localMaster } from '../kernel/index.js';
 import type { Task } from '../state/leadership.js';
@@ -8,7 +9,6 @@ import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../links/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { currentRestore, restoreConflict } from '../maintenance/restore.js';
-import { healthOf } from '../state/health.js';
 import { emit, isUnderway, type State } from '../state/state.js';
 import { impossibleLevel } from '../members/feature-level.js';
 import { isAtRest, type Value } from '../model/group-state.js';

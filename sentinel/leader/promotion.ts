@@ -3,6 +3,7 @@
 // The promotion waits for a proof of the fence where the end of the lease is none: the watchdog is disarmed, or the
 // operator has set up power fencing. The proof is the word of the local monitor, or a host that is powered off.
 
+import { healthOf, positionOf } from '../state/servers.js';
 import { soleVoterOf, kernel, serversOf } from '../kernel/index.js';
 import {
   isExecuting,
@@ -26,7 +27,6 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { leasableMaster, noteFailedFailover } from '../master/abandonment.js';
 import { chooseSuccessor, isSeenPromoted } from '../successor/successor.js';
 import { proceed, proceedPromoting, commit, giveUp } from './underway.js';
-import { healthOf, positionOf } from '../state/health.js';
 import { maybeReportLoss } from '../data/high-water-mark.js';
 import { probeNow, withKnownAncestors } from '../probes/probe.js';
 import type { FailoverSummary } from '../model/event.js';

@@ -6,6 +6,7 @@
 // Every step before the demotion is reversible. After it the old master accepts no writes, so the successor has every
 // acknowledged write.
 
+import { healthOf } from '../state/servers.js';
 import type { ServerId } from '../model/ids.js';
 import type { Idle, Underway, Rollback, Switchover } from '../state/leadership.js';
 import { isOutOfLease } from '../fencing/guard.js';
@@ -20,7 +21,6 @@ import { emit, emitEvent, type State } from '../state/state.js';
 import { strandedMaster } from '../master/abandonment.js';
 import { canServe, chooseSuccessor, hasFreshReport } from '../successor/successor.js';
 import { emitPromote, proceed, proceedPromoting, commit, giveUp } from './underway.js';
-import { healthOf } from '../state/health.js';
 
 export type SwitchingOver = Underway<Switchover>;
 

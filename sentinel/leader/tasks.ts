@@ -1,5 +1,6 @@
 // Chooses a new leader's task: an unfinished change, a failover, or an operator's request.
 
+import { healthOf, positionOf, masterHealth } from '../state/servers.js';
 import { conflictOf, endRequests } from './outcomes.js';
 import type { Outcome } from '../model/outcome.js';
 import { serversOf, currentVoters, isSameElectorate, kernel } from '../kernel/index.js';
@@ -39,7 +40,6 @@ import { masterDown, noReplica } from '../successor/force.js';
 import { currentPause, unchangedPause } from '../maintenance/pause.js';
 import { forcedTarget, isAtRest, type Amendment, type Membership } from '../model/group-state.js';
 import { emitPromote } from './underway.js';
-import { healthOf, positionOf, masterHealth } from '../state/health.js';
 import { isRefusing } from '../successor/selection.js';
 
 /** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */

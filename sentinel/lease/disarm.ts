@@ -2,6 +2,7 @@
 // purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
 // replaces the master unless it is known to have stopped (leader/promotion.ts).
 
+import { healthOf } from '../state/servers.js';
 import { isHeard, masterMonitor } from '../members/members.js';
 import { localMaster, mayDisarm } from '../kernel/index.js';
 import { holdsLease } from './lease.js';
@@ -10,7 +11,6 @@ import type { ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Amendments } from '../state/leadership.js';
 import { currentPause } from '../maintenance/pause.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /** Whether the end of the master's lease does not show that it has stopped. */

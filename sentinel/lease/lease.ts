@@ -1,5 +1,6 @@
 // When to ask for a lease and when to grant one. The protocol itself is in kernel/lease.ts and kernel/promises.ts.
 
+import { healthOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { isEnough, localMaster, canPromise, abstainsUntilMs, kernel } from '../kernel/index.js';
 import type { LeaseLength } from '../model/config.js';
@@ -8,7 +9,7 @@ import { requestedLengthMs } from './lease-length.js';
 import { isPresent } from '../members/members.js';
 import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
 import { maxLateMs } from '../links/pace.js';
-import { healthOf, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import type { State } from '../state/state.js';
 import type { GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';

@@ -3,12 +3,12 @@
 // Tokens are derived from the group state, so they need no storage. A monitor cannot know which tokens its earlier runs
 // issued, so it issues them only under a group state written after it started (ADR 0058).
 
+import { healthOf } from '../state/servers.js';
 import { isEnough } from '../kernel/index.js';
 import { isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { compareGroupStates, type Version } from '../model/group-state.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 const TOKENS_PER_VERSION = 1_000_000;

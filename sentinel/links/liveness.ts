@@ -1,12 +1,12 @@
 // Schedules the heartbeats of the links (kernel/links.ts), and measures round trips and scheduling delay by them.
 
+import { healthOf } from '../state/servers.js';
 import { kernel } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { LinkMessage, Load } from '../model/message.js';
 import { linkTo, type Cadence, type Link, type Liveness, type LivenessEffect } from '../state/liveness.js';
 import { measured, medianOf } from '../model/recent.js';
-import { healthOf } from '../state/health.js';
 import { canLead } from '../members/members.js';
 import { isOverloaded } from './pace.js';
 import type { State } from '../state/state.js';

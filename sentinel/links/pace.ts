@@ -1,5 +1,6 @@
 // Measures disk, network and scheduling latency, and derives timeouts and backoffs from it.
 
+import { healthOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { electorates, isLocalServer, localMonitorOf, neededOf, localServer } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -7,7 +8,6 @@ import { liveVoters } from '../members/members.js';
 import type { Heartbeat, Load } from '../model/message.js';
 import { linkTo, longestBacklogMs, spacingMs, crowding } from '../state/liveness.js';
 import { secondLongestOf, usualOf } from '../model/recent.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /**

@@ -2,11 +2,13 @@
 // respond. The memory of a busy master may hold the only copy of some writes, so it is left alone unless a successor
 // takes over, and killed only if nothing else can stop it.
 
+import { healthOf, localActivity, stableMaster, positionOf } from '../state/servers.js';
+import type { View } from '../model/message.js';
 import { localMonitorOf, serversOf } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { canLead, hasNewLink, needed, isHeardByOthers, isPresent } from '../members/members.js';
-import { isUnusable, healthOf, localActivity, stableMaster, positionOf } from '../state/health.js';
+import { canLead, hasNewLink, needed, isHeardByOthers, isPresent, isNewlyLinked } from '../members/members.js';
+import { isUnusable } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { activityOf, awaitsInspection, usesFiles } from '../detection/activity.js';
 import {
@@ -33,8 +35,10 @@ import { mayRollBack } from '../data/rollback-witnesses.js';
  * decides alone (`busy-master.ts`).
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
+  // Just after a partition, a peer still waits for the responses that were lost in it.
+  const isMissed = (view: View, monitor: MonitorId): boolean => isUnusable(view) && !isNewlyLinked(state, monitor);
   // Fast path: this runs several times per step, and the master is nearly always reachable.
-  if (!mayBeMissed(state, master) || countViews(state, master, isUnusable) < needed(state)) return false;
+  if (!mayBeMissed(state, master) || countViews(state, master, isMissed) < needed(state)) return false;
   if (activityOf(state, master) !== null) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),

@@ -1,12 +1,12 @@
 // Delays an automatic failover: during a pause, for the confirmation delay, and after repeated failovers.
 
+import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses, localVerdict, pastFailureOf } from '../detection/failures.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../maintenance/pause.js';
 import { currentRestore } from '../maintenance/restore.js';
-import { healthOf, stableMaster, masterHealth } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { missingMs } from '../detection/detector.js';
 import { activityOf, isReturning } from '../detection/activity.js';

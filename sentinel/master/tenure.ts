@@ -1,5 +1,6 @@
 // Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
 
+import { healthOf, stableMaster } from '../state/servers.js';
 import { hasLasted } from '../state/timers.js';
 import { localMaster, serversOf } from '../kernel/index.js';
 import { successors } from '../successor/successor.js';
@@ -11,7 +12,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { currentPause } from '../maintenance/pause.js';
 import { isDataReplaced } from '../maintenance/restore.js';
-import { isUnusable, healthOf, stableMaster } from '../state/health.js';
+import { isUnusable } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */

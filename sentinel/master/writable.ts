@@ -1,11 +1,11 @@
 // Determines whether the master accepts writes.
 
+import { healthOf, masterHealth } from '../state/servers.js';
 import { serversOf } from '../kernel/index.js';
 import { isPresent, minReplicas, isAttended, masterMonitor, heartbeatOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
 import { compareGroupStates } from '../model/group-state.js';
-import { healthOf, masterHealth } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /** Whether clients can write to the recorded master, as far as this monitor knows. */

@@ -1,8 +1,9 @@
 // Decides at which feature level the hosts of the cluster may work. README.md has the safety argument.
 
+import type { Levels } from '../model/config.js';
 import { votersOf } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
-import { levelsIn, supportsLevel, type Levels } from '../model/cluster.js';
+import { levelsIn, supportsLevel } from '../model/cluster.js';
 import type { Message } from '../model/message.js';
 import type { Outcome } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';

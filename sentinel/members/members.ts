@@ -79,12 +79,13 @@ export function heartbeatOf(state: State, monitor: MonitorId | null): Heartbeat 
 }
 
 /** Whether the peer has just reconnected. It may still be waiting for an earlier probe, so its views may be stale. */
-export function isNewlyLinked({ now, config }: State, { isLinked, linkChangedAtMs }: Peer): boolean {
+export function isNewlyLinked({ now, config, peers }: State, peer: MonitorId): boolean {
+  const { isLinked = false, linkChangedAtMs = null } = peers.get(peer) ?? {};
   return isLinked && now - (linkChangedAtMs ?? now) < config.downAfterMs;
 }
 
 export function hasNewLink(state: State): boolean {
-  return [...state.peers.values()].some((peer) => isNewlyLinked(state, peer));
+  return [...state.peers.keys()].some((peer) => isNewlyLinked(state, peer));
 }
 
 /** How long a peer counts as present after a heartbeat. Its interval may be longer than this monitor's. */

@@ -1,7 +1,7 @@
 // The group whose value is the cluster configuration. It has all hosts as voters, and no servers (ADR 0079). Its feature
 // level names the messages, rules and file formats by which all hosts work (ADR 0086).
 
-import type { CoreConfig } from './config.js';
+import type { CoreConfig, Levels } from './config.js';
 import type { GroupState } from './group-state.js';
 
 /** Not a valid group name, so it cannot collide with one. */
@@ -27,12 +27,6 @@ export function clusterConfig(
     minHealthyReplicas: null,
     parallelSyncs: 1,
   };
-}
-
-/** The levels that a build supports, both included. */
-export interface Levels {
-  readonly oldest: number;
-  readonly newest: number;
 }
 
 export function supportsLevel({ oldest, newest }: Levels, level: number): boolean {

@@ -1,7 +1,6 @@
 // A group's settings, and the intervals and timeouts derived from them.
 
 import type { MonitorId, ServerId } from './ids.js';
-import type { Levels } from './cluster.js';
 import type { Rule } from './switchable-rules.js';
 
 export interface CoreConfig {
@@ -79,6 +78,12 @@ export interface CoreConfig {
   readonly unixOffsetMs: number;
   /** Rules that are disabled, so that a simulation can prove that it notices; absent or empty in production. */
   readonly sabotage?: ReadonlySet<Rule>;
+}
+
+/** The feature levels that a build supports, both included. */
+export interface Levels {
+  readonly oldest: number;
+  readonly newest: number;
 }
 
 export interface LeaseLength {

@@ -1,8 +1,8 @@
 // The messages that monitors exchange about a group.
 
+import type { Levels } from './config.js';
 import type { ActionResult, DelegatedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { Levels } from './cluster.js';
 import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
 import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
 import type { Change } from './request.js';

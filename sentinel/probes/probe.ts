@@ -1,5 +1,6 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
+import { healthOf, masterHealth, stableMaster } from '../state/servers.js';
 import { startTimer, isDue } from '../state/timers.js';
 import { isLocalServer, localMonitorOf, localMaster } from '../kernel/index.js';
 import { maybeAcceptLoss, maybeRaiseHighWaterMark, noteTimeline } from '../data/high-water-mark.js';
@@ -35,7 +36,7 @@ import {
 import { heartbeatMsOf } from '../links/liveness.js';
 import { linkTo, reportSpacingMs, spacingMs, crowding } from '../state/liveness.js';
 import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
-import { healthOf, masterHealth, stableMaster, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
 import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';

@@ -1,5 +1,6 @@
 // Saves a server's diverged writes before it is made to follow the master. That requires a local monitor.
 
+import { healthOf, isDiscardable, positionOf } from '../state/servers.js';
 import { isLocalServer } from '../kernel/index.js';
 import { forkOf } from '../model/position.js';
 import { hasOwnWrites, withholdsFullSyncs } from '../data/full-sync.js';
@@ -8,7 +9,6 @@ import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
-import { healthOf, isDiscardable, positionOf } from '../state/health.js';
 
 export const SAVE_RETRY_MS = 10_000;
 

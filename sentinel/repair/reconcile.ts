@@ -1,5 +1,6 @@
 // Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
 
+import { healthOf, stableMaster } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
 import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
@@ -14,7 +15,6 @@ import { awaitsSave, withholdsFullSyncs } from '../data/full-sync.js';
 import { emit, emitEvent, type Correction, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';
 import { isReachable } from '../successor/successor.js';
-import { healthOf, stableMaster } from '../state/health.js';
 import { failedServer } from '../maintenance/pause.js';
 
 /** Retry interval for a `follow` command. Until then it counts as a sync in progress. */

@@ -1,5 +1,6 @@
 // Decides whether an operator's request is valid, already satisfied, or possible now.
 
+import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
 import { conflictOf, mayStore } from '../leader/outcomes.js';
 import { isMember, serversOf, votersOf } from '../kernel/index.js';
 import { isDataReplaced } from '../maintenance/restore.js';
@@ -15,7 +16,7 @@ import { isUnderway, type State } from '../state/state.js';
 import { isReachable, hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
 import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
 import { isSameOrder, type Pause } from '../model/group-state.js';
-import { isUnusable, healthOf, stableMaster, masterHealth } from '../state/health.js';
+import { isUnusable } from '../state/health.js';
 import { unchangedPause } from '../maintenance/pause.js';
 
 /** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */

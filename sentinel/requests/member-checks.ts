@@ -1,5 +1,6 @@
 // Validates requests to add or remove members.
 
+import { healthOf } from '../state/servers.js';
 import { neededOf, serversOf, currentVoters, localMonitorOf } from '../kernel/index.js';
 import { fewAcknowledgers } from '../leader/data-quorum.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
@@ -11,7 +12,6 @@ import type { State } from '../state/state.js';
 import { masterDown } from '../successor/force.js';
 import { isReachable } from '../successor/successor.js';
 import { MAX_MEMBERS, compareGroupStates } from '../model/group-state.js';
-import { healthOf } from '../state/health.js';
 
 type Add = Extract<Change, { kind: 'add' }>;
 

@@ -1,5 +1,6 @@
 // Dry runs: predicts the result of an operator's request with the rules that would execute it.
 
+import { healthOf } from '../state/servers.js';
 import { serversOf } from '../kernel/index.js';
 import { taskFor } from '../leader/tasks.js';
 import { missingBytes } from '../successor/selection.js';
@@ -14,7 +15,6 @@ import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { planReset } from './reset.js';
 import { absence, settled, busy, impossible, whyInvalid } from './checks.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` renders it. */

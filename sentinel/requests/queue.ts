@@ -1,6 +1,7 @@
 // The queue of operator requests. A request is forwarded to the coordinator, and waits there until it can start. The
 // first one that nothing hinders starts, and the others wait for its end.
 
+import { healthOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { whyNoQuorum, busy, settled, impossible, whyInvalid, absence } from './checks.js';
 import { leaseForbids, isMember, serversOf, isEnough, send } from '../kernel/index.js';
@@ -19,7 +20,6 @@ import { answer, requestTimeoutMs } from '../leader/outcomes.js';
 import { isSpared } from '../master/abandonment.js';
 import { sendAll, type PendingRequest, type State } from '../state/state.js';
 import { hasFreshReport, isSeenSince, presentMaster } from '../successor/successor.js';
-import { healthOf } from '../state/health.js';
 import { probeNow } from '../probes/probe.js';
 
 /** `from` is the forwarding peer, or null for a local request. A reset needs no leader, and is never forwarded. */
@@ -88,8 +88,12 @@ const PASSING: ReadonlySet<Outcome['kind']> = new Set<Outcome['kind']>([
   'newServerFollowed',
 ]);
 
-/** A successor may also be missing only because its probe is overdue. Unlike a failover, a switchover can wait. */
+/**
+ * Nothing waits for a change of master, after which it would be refused anyway. A successor may be missing only because
+ * its probe is overdue: unlike a failover, a switchover can wait.
+ */
 function mayPass(state: State, { kind }: Outcome): boolean {
+  if (state.record.groupState?.target) return false;
   const master = kind === 'noReplica' || kind === 'serverUnfit' ? presentMaster(state) : null;
   const isLate = (server: ServerId): boolean => {
     const { askedAtMs, unansweredSinceMs } = healthOf(state, server);

@@ -1,6 +1,7 @@
 // Recovery from the permanent loss of a majority: the survivors write a group state without the lost voters. Its safety
 // rests on the operator's confirmation instead of a vote. README.md explains which guarantees remain.
 
+import { healthOf } from '../state/servers.js';
 import { serversOf, currentVoters, isSameElectorate } from '../kernel/index.js';
 import { highestKnown } from '../consensus/epoch-check.js';
 import { impose, nextGroupState } from '../consensus/group-state-write.js';
@@ -20,7 +21,6 @@ import { promiseMs } from '../model/config.js';
 import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import { compareGroupStates, type Membership } from '../model/group-state.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 export interface ResetPlan {

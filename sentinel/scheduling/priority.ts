@@ -1,6 +1,6 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
-import { masterHealth } from '../state/health.js';
+import { masterHealth } from '../state/servers.js';
 import { localMaster } from '../kernel/index.js';
 import { followLinks } from '../consensus/heartbeat.js';
 import { acquireByMs, leaseEndMs } from '../lease/lease.js';

@@ -1,6 +1,7 @@
 // Puts a group to sleep while nothing changes. It then sends no heartbeats of its own, and takes a full step only when
 // an input, a link or a timeout gives it a reason. No promise depends on whether a group sleeps.
 
+import { healthOf } from '../state/servers.js';
 import { spacedMs, idleMs } from '../links/pace.js';
 import { startTimer, isDue, firstExpiry } from '../state/timers.js';
 import { localMaster, isMember, localMonitorOf, localServer, serversOf, votersOf } from '../kernel/index.js';
@@ -17,7 +18,7 @@ import type { Input } from '../model/input.js';
 import type { ServerReport } from '../model/report.js';
 import { isMissing } from '../detection/detector.js';
 import { linkTo } from '../state/liveness.js';
-import { healthOf, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import type { Peer, State } from '../state/state.js';
 
 /**

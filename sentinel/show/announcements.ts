@@ -1,6 +1,7 @@
 // Emits the events that no single input causes: a new master accepts writes (ADR 0014), writes remain refused, or a
 // pause has expired.
 
+import { healthOf } from '../state/servers.js';
 import { isDue, startTimer } from '../state/timers.js';
 import { serversOf } from '../kernel/index.js';
 import { ANNOUNCE_TIMEOUT_MS, isMasterWritable } from '../master/writable.js';
@@ -8,7 +9,6 @@ import { statusOf } from './status.js';
 import { emitEvent, type State } from '../state/state.js';
 import { isUnfencing, writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../maintenance/pause.js';
-import { healthOf } from '../state/health.js';
 
 /** Sends clients to the new master when it accepts writes, or after `ANNOUNCE_TIMEOUT_MS`. */
 export function maybeAnnounceMaster(state: State): void {

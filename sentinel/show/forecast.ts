@@ -1,5 +1,6 @@
 // Predicts who would be promoted, what losing each host would do, and how long a failover could take.
 
+import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
 import { isMember, serversOf, votersOf, localMonitorOf, freeAtMs } from '../kernel/index.js';
 import { successors, whyExcluded, isReachable } from '../successor/successor.js';
 import type { Exclusion } from '../successor/selection.js';
@@ -16,7 +17,7 @@ import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/group-state.js';
 import { pauseNotice, isDrained } from '../maintenance/pause.js';
-import { healthOf, stableMaster, masterHealth, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 import { viewsOf } from '../detection/verdict.js';
 
 /** Computed from this monitor's view by the same functions that make the real decisions. */

@@ -1,5 +1,6 @@
 // Derives the notes below the table from the current state, as data. src/texts/ renders them.
 
+import { healthOf, stableMaster, positionOf } from '../state/servers.js';
 import { isMember, localMonitorOf, ownRemoval, serversOf, votersOf, masterFence } from '../kernel/index.js';
 import { isImpossible } from '../consensus/epoch-check.js';
 import { isRestoredByHand, hasLostData, isMasterStillBest } from '../data/lost-data.js';
@@ -40,7 +41,6 @@ import {
   successors,
   whyUnfit,
 } from '../successor/successor.js';
-import { healthOf, stableMaster, positionOf } from '../state/health.js';
 import type { View, VirtualAddressNote } from '../model/message.js';
 import type { Activity, Concern } from '../model/report.js';
 import type { Removal } from '../model/event.js';

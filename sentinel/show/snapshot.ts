@@ -1,5 +1,6 @@
 // The snapshot: one monitor's view of a group at one moment, as read-only plain data.
 
+import { healthOf, viewOf, masterHealth } from '../state/servers.js';
 import { localMonitorOf, serversOf, votersOf, abstainsUntilMs } from '../kernel/index.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
@@ -16,7 +17,6 @@ import { isServerOdown, sortedViews, type SeenView } from '../detection/verdict.
 import { heldMs, promiseLeft } from '../lease/lease.js';
 import { lagBehind } from '../model/position.js';
 import type { State } from '../state/state.js';
-import { healthOf, viewOf, masterHealth } from '../state/health.js';
 
 export interface GroupSnapshot {
   readonly group: string;

@@ -1,5 +1,6 @@
 // Derives each server's status from all monitors' views.
 
+import { healthOf } from '../state/servers.js';
 import { localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
 import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
 import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
@@ -13,7 +14,6 @@ import { isSuspected, isLost, sortedViews, type SeenView } from '../detection/ve
 import type { State } from '../state/state.js';
 import { isDisarmed } from '../lease/disarm.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
-import { healthOf } from '../state/health.js';
 import { failedServer } from '../maintenance/pause.js';
 import { concernsIn } from './notes.js';
 

@@ -1,6 +1,7 @@
 // Converts a maximum lag that is a duration into bytes, from the master's progress as this monitor has seen it.
 
-import { masterHealth, type ServerHealth } from '../state/health.js';
+import { masterHealth } from '../state/servers.js';
+import type { ServerHealth } from '../state/health.js';
 import type { ServerReport } from '../model/report.js';
 import type { State } from '../state/state.js';
 

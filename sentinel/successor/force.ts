@@ -1,5 +1,6 @@
 // Chooses a server for a forced promotion, and builds the refusals that suggest one.
 
+import { healthOf, positionOf } from '../state/servers.js';
 import { serversOf } from '../kernel/index.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import { canPromote, isMasterFixed } from '../members/members.js';
@@ -8,7 +9,6 @@ import type { ServerId } from '../model/ids.js';
 import type { MasterNotStopped, Outcome, Unfit } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
 import { currentPause } from '../maintenance/pause.js';
-import { healthOf, positionOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 import { hasNoSuccessor, isAnswering, replicaEligibility } from './successor.js';
 

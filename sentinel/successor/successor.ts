@@ -1,5 +1,6 @@
 // Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
 
+import { healthOf, stableMaster, masterHealth, positionOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
 import { isEnough, localMonitorOf, serversOf, isLocalServer } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
@@ -34,7 +35,7 @@ import {
   type Rules,
 } from './selection.js';
 import type { State } from '../state/state.js';
-import { isUnusable, healthOf, stableMaster, masterHealth, positionOf, canReport } from '../state/health.js';
+import { isUnusable, canReport } from '../state/health.js';
 import { isReplayed, isReturning } from '../detection/activity.js';
 import { allowedLagBytes } from './allowed-lag.js';
 import { pastFailureOf } from '../detection/failures.js';
@@ -391,7 +392,9 @@ function rulesOf(state: State, allowance = NO_LOSS, lagBytes = toleratedLagBytes
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
   const { highWaterMark } = (isChoosing ? state.votedHighWaterMark : null) ?? state.record;
   const allowedBytes = Math.max(lagBytes, allowance.acceptLossBytes);
-  const lostAtMs = masterHealth(state)?.downReportedAtMs;
+  // A master that loads its data counts as down much later than it has closed its links.
+  const { loadingSinceMs = null, downReportedAtMs = null } = masterHealth(state) ?? {};
+  const lostAtMs = loadingSinceMs ?? downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
     highWaterMark,

@@ -1,6 +1,7 @@
 // Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
 // than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
 
+import { healthOf } from '../state/servers.js';
 import { startTimer } from '../state/timers.js';
 import { localMaster, serversOf } from '../kernel/index.js';
 import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
@@ -9,7 +10,6 @@ import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Amendments } from '../state/leadership.js';
-import { healthOf } from '../state/health.js';
 import type { State } from '../state/state.js';
 
 /**

@@ -1,6 +1,6 @@
 // Ensures that a failover under synchronous replication loses no acknowledged write. README.md has the proof.
 
-import { masterHealth } from '../state/health.js';
+import { masterHealth } from '../state/servers.js';
 import { isLocalServer, serversOf, masterFence } from '../kernel/index.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';

@@ -1,5 +1,6 @@
 // A monitor's state for a watched group.
 
+import { viewOf } from '../state/servers.js';
 import { Guard } from '../state/master.js';
 import type { Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
@@ -7,7 +8,7 @@ import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ElectedMaster, Observation } from '../model/message.js';
 import type { Liveness } from '../state/liveness.js';
-import { viewOf, type ServerHealth } from '../state/health.js';
+import type { ServerHealth } from '../state/health.js';
 
 /** Times are monotonic ms. */
 export interface Watch extends Clock {

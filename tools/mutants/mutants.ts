@@ -41,7 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a voter must itself consider the master down',
     'consensus/election.ts',
-    "healthOf(state, groupState.master).isDown || !isRuleOn(state.config, 'finds-master-down')",
+    "healthOf(state, master).isDown || !isRuleOn(state.config, 'finds-master-down')",
     'true',
   ),
   mutant(
@@ -65,14 +65,14 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a disarmed master is replaced only when it is known to have stopped',
     'leader/promotion.ts',
-    'if (!hasPowerFence && !isDisarmed(state)) return false;',
-    'if (!hasPowerFence && (state.now >= 0 || !isDisarmed(state))) return false;',
+    '(!hasPowerFence && !isDisarmed(state))',
+    '(!hasPowerFence && (state.now >= 0 || !isDisarmed(state)))',
   ),
   mutant(
     'a master stays disarmed in later group states',
     'consensus/group-state-write.ts',
-    '{ isDisarmed } = { ...groupState, ...amendment };',
-    '{ isDisarmed } = { ...amendment };',
+    'isSameMaster ? next.isDisarmed',
+    'isSameMaster ? change.isDisarmed',
   ),
   mutant(
     'voters promise for as long as a fence may take after the lease',
@@ -233,8 +233,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a local monitor fences its own master before it campaigns to replace it',
     'fencing/guard.ts',
-    'return guardedServer(state) !== master || isOutOfServiceHere(state);',
-    'return guardedServer(state) !== master || master.length > 0;',
+    'state.record.groupState?.master || isOutOfServiceHere(state);',
+    'state.record.groupState?.master || state.now >= 0;',
   ),
   mutant('the guard detects that its server was restarted', 'fencing/guard.ts', '  noteProcess(state, server);\n', ''),
   mutant(
@@ -252,8 +252,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a paused leader stops leading',
     'scheduling/tilt.ts',
-    "if (state.leadership.state !== 'idle') {",
-    "if (state.leadership.state === 'idle') {",
+    "fire(state, { kind: 'suspended' });",
+    "if (state.now < 0) fire(state, { kind: 'suspended' });",
   ),
   mutant(
     'promises among former voters delay the next change',
@@ -324,7 +324,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a majority has the group state on disk before a server is promoted',
     'kernel/register.ts',
-    "isEnough(kernel, isStored) || !isRuleOn(config, 'group-state-on-majority')",
+    "isEnough(kernel, isStored, quorum) || !isRuleOn(config, 'group-state-on-majority')",
     'true',
   ),
   mutant(
@@ -347,26 +347,26 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a switchover waits until the successor has caught up',
-    'leader/switchover.ts',
-    "task.kind === 'switchover' && hasReached(state, leadership, task.held)",
-    "task.kind === 'switchover'",
+    'leader/drive.ts',
+    'hasReached && !isPreparing',
+    '!isPreparing',
   ),
   mutant(
     'answers from before a pause do not finish a switchover',
     'leader/drive.ts',
-    "if (state.now >= catchUpByMs(state, leadership)) return { kind: 'timeout' };",
+    "if (isDue(state, 'task', catchUpByMs(state, marked))) return { kind: 'timeout' };",
     '',
   ),
   mutant(
     'servers are corrected only by a group state that a majority has',
     'repair/reconcile.ts',
-    ' || !isConfirmed(state, groupState)',
-    '',
+    ' || !isConfirmed(state))',
+    ')',
   ),
   mutant(
     'heartbeats from before a server differed do not justify correcting it',
     'repair/reconcile.ts',
-    'mayBeOutdated(state) && !isConfirmed(state, groupState, correction.afterSeq)',
+    'mayBeOutdated(state) && !isConfirmed(state, correction.afterSeq)',
     'false',
   ),
   mutant(
@@ -396,8 +396,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a master that the others cannot reach gets no further promises',
     'consensus/heartbeat.ts',
-    'groupState !== null && !isAbandoned(state, groupState.master)',
-    'groupState !== null',
+    ' && !isAbandoned(state, master)',
+    '',
   ),
   mutant(
     'writes that only the old master has are saved before it follows another one',
@@ -408,8 +408,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a group that is founded on a writable master records it as disarmed',
     'lease/disarm.ts',
-    'return isClosed ? {} : { isDisarmed: true };',
-    'return isClosed ? {} : {};',
+    '? {} : { isDisarmed: true };',
+    '? {} : {};',
   ),
   mutant(
     'the watchdog is disarmed only when a majority has stored that',
@@ -474,8 +474,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'only the local monitor of the master decides alone',
     'kernel/register.ts',
-    '!isKept && next.soleVoter !== localMonitorOf(kernel, next.master)',
-    '!isKept && next.soleVoter === null && localMonitorOf(kernel, next.master) === null',
+    '!isKept && next.soleVoter !== (next.master &&',
+    '!isKept && next.soleVoter === null && null === (next.master &&',
   ),
   mutant(
     'the master changes only by a plan that a majority has stored',
@@ -537,5 +537,23 @@ export const MUTANTS: readonly Mutant[] = [
     'kernel/fence.ts',
     ' && kernel.fence.pending.unfence === 0) become',
     ') become',
+  ),
+  mutant(
+    'the value changes only to a committed proposal',
+    'kernel/register.ts',
+    'next.value === before.proposal && isCommittedInTerm(kernel)',
+    'next.value === before.proposal',
+  ),
+  mutant(
+    'a proposal is never withdrawn',
+    'kernel/register.ts',
+    '? before.proposal : undefined) && !isNext',
+    '? before.proposal : undefined) && next.proposal !== undefined && !isNext',
+  ),
+  mutant(
+    'a request is refused if the master has changed while it waited',
+    'requests/queue.ts',
+    "if (state.tenureSinceMs > sinceMs) return { kind: 'otherChangeFinished' };",
+    '',
   ),
 ];

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { leaseInUse, type CoreConfig, type Effect } from '../../../sentinel/index.js';
+import { inspect, leaseInUse, type CoreConfig, type Effect } from '../../../sentinel/index.js';
 import { watchLeases } from '../../../tools/simulator/checkers/leases.js';
 import { isHealthy } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
@@ -46,16 +46,16 @@ describe('new settings in a healthy group', () => {
 
   it('claim new virtual addresses at once, and none if there are none', () => {
     const { world, effects } = undisturbed(10_000);
-    const change = (hasVirtualAddress: boolean): readonly string[] => {
+    const change = (hasVirtualAddress: boolean): readonly (string | null)[] => {
       effects.length = 0;
       const config = { ...world.state(5).config, hasVirtualAddress };
       world.feed(5, { kind: 'reconfigured', config, hasNewAddresses: true });
       const atOnce = effects.filter((kind) => kind.endsWith('VirtualAddress'));
       world.run(100);
-      return [...atOnce, world.state(5).virtualAddress.state];
+      return [...atOnce, inspect(world.state(5)).virtualAddress];
     };
     expect(change(true)).to.deep.equal(['claimVirtualAddress', 'held']);
-    expect(change(false)).to.deep.equal(['free']);
+    expect(change(false)).to.deep.equal([null]);
     expect(change(true)).to.deep.equal(['claimVirtualAddress', 'held']);
   });
 });

@@ -33,9 +33,9 @@ export const recordsOf = (promised: number) => new Map([['telemetry', record(pro
 /** The record of the cluster, with a feature level in force and perhaps a proposed one. */
 export function clusterAt(level: number, proposed?: number): ReadonlyMap<string, DurableRecord> {
   const { groupState, ...rest } = record(1);
-  const configuration = { revision: 1, level, text: '' };
+  const value = { revision: 1, level, text: '' };
   const proposal = proposed === undefined ? undefined : { revision: 2, level: proposed, text: '' };
   return new Map([
-    [CLUSTER, { ...rest, groupState: groupState && { ...groupState, configuration, ...(proposal && { proposal }) } }],
+    [CLUSTER, { ...rest, groupState: groupState && { ...groupState, value, ...(proposal && { proposal }) } }],
   ]);
 }

@@ -110,7 +110,8 @@ function knownHighWaterMarks(
   // A slow disk may still hold the high-water mark of a former master.
   const own = {
     voter: host.monitor,
-    highWaterMark: host.disk !== null && host.disk.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
+    highWaterMark:
+      host.disk !== null && host.disk.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
   };
   const ownHighWaterMark = isHighWaterMarkOfEmptyMaster(cluster, host, { own: own.highWaterMark, heard })
     ? null

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { healthOf } from '../../../../sentinel/state/servers.js';
 import { waivedReplicas, type Effect, type ServerReport } from '../../../../sentinel/index.js';
 import { successors } from '../../../../sentinel/successor/successor.js';
-import { healthOf } from '../../../../sentinel/state/health.js';
 import { watchLastCopies } from '../../../../tools/simulator/checkers/last-copy.js';
 import { isHealthy, summaryOf, writableServers } from '../../../../tools/simulator/model/group-health.js';
 import { injectFault } from '../../../../tools/simulator/scenario/faults.js';

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
+import { healthOf } from '../../../../sentinel/state/servers.js';
 import { tick } from '../../../../sentinel/core.js';
 import { finalWatchdogCommand, watchdogCommand } from '../../../../sentinel/fencing/guard.js';
 import { holdsLease } from '../../../../sentinel/lease/lease.js';
 import { minReplicas } from '../../../../sentinel/members/members.js';
-import { healthOf } from '../../../../sentinel/state/health.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 /** What all fences of these tests have in common. */

@@ -100,6 +100,8 @@ const DISARMED: Change = { isDisarmed: true };
 const TWO_HOSTS = { order: [S(5), S(7)], voters: [M(5), M(7)] };
 const REMOVAL: Change = { next: { ...TWO_HOSTS, former: [] } };
 const REMOVED: Change = { ...TWO_HOSTS, next: null };
+const FIRST = { revision: 1, level: 0, text: 'first' };
+const IN_FORCE: Change = { value: FIRST, proposal: undefined };
 
 const leader = (self: number, found: Change = {}): Bare => new Bare(self, found).elect();
 
@@ -115,6 +117,16 @@ const WRITES: Readonly<Record<string, readonly (readonly [string, () => Bare, Ch
     ['that skips a version', () => leader(6), { version: 3 }],
   ],
   'a group state is well-formed': [['of a plan without a target', () => leader(6), { phase: 'promoting' }]],
+  'the value changes only to a proposal that a majority has stored': [
+    ['of a value without a proposal', () => leader(6).commit(), { value: FIRST }],
+    ['of a value whose proposal is on one disk', () => leader(6).write({ proposal: FIRST }), IN_FORCE],
+    ['of a value that an earlier leader has proposed', () => leader(6, { proposal: FIRST }), IN_FORCE],
+  ],
+  'a proposal follows the value in force, and is never withdrawn': [
+    ['of a proposal that skips a revision', () => leader(6), { proposal: { ...FIRST, revision: 2 } }],
+    ['of a second proposal', () => leader(6, { proposal: FIRST }), { proposal: { ...FIRST, text: 'other' } }],
+    ['that drops a proposal', () => leader(6, { proposal: FIRST }), { proposal: undefined }],
+  ],
   'the voters change only when a majority of the old and one of the new voters have stored the plan': [
     ['of new voters without a plan', () => leader(5).commit(), REMOVED],
     ['of new voters whose plan is on one disk', () => leader(5).write(REMOVAL), REMOVED],

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
+import { healthOf } from '../../../../sentinel/state/servers.js';
 import {
   actionTimeoutMs,
   highWaterMarkPeriodMs,
   noteSuccess,
   backOffAfterFailure,
 } from '../../../../sentinel/links/pace.js';
-import { healthOf } from '../../../../sentinel/state/health.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {

@@ -42,6 +42,6 @@ describe('a master that a majority cannot reach', () => {
     const lab = isolatedMaster().cut(7);
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
-    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([true, null]);
+    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([false, null]);
   });
 });

@@ -70,6 +70,7 @@ describe('an operator’s request', () => {
     ['another master while the master is down', masterDown, order(6, 5, 7), 'E_BUSY', 'try again after the failover'],
     ['a failover before the quorum agreed', masterDown, failover, 'E_BUSY', 'no quorum has declared it down yet'],
     ['a failover without a replica', noReplica, failover, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
+    ['an unfinished change of another monitor', resuming, order(7, 5, 6), 'E_BUSY', 'another change is finishing'],
   ];
   for (const [what, build, change, code, text] of rows) {
     it(`${what}: ${code}`, () => {
@@ -156,8 +157,9 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ code: 'E_BUSY' });
   });
 
-  it('waits five seconds for the change of another monitor, and is then refused', () => {
-    const lab = healthy().learn(6, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
+  it('waits five seconds for another monitor’s change of the members, and is then refused', () => {
+    const { order: servers, voters } = groupStateOf();
+    const lab = healthy().learn(6, groupStateOf({ version: 2, next: { order: servers, voters, former: [] } }));
     const pass = (ms: number): void => {
       for (let left = ms; left > 0; left -= 50)
         lab
@@ -230,6 +232,12 @@ describe('an operator’s request', () => {
     }
   });
 });
+
+/** Another monitor was working on a change a moment ago. */
+function resuming(): Lab {
+  const lab = healthy();
+  return lab.learn(6, groupStateOf({ version: 2, phase: 'switchover', target: S(6) }));
+}
 
 function refusalOf(lab: Lab) {
   return voteOf(lab.state.record.promised, { isGranted: false, refusal: { kind: 'busy' } });

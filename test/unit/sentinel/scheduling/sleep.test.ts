@@ -97,7 +97,7 @@ describe('a group in which nothing changes', () => {
   }
 
   it('keeps its master when all hosts were cut off from each other, beside many other groups', () => {
-    for (const cutMs of [20_000, 23_000, 26_000]) {
+    for (const cutMs of [20_000, 23_000, 24_000, 25_000, 26_000]) {
       const { world } = asleep(999);
       for (const n of HOSTS) world.network.cut(n);
       world.run(cutMs);

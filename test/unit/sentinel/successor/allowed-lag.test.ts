@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { healthOf } from '../../../../sentinel/state/servers.js';
 import { allowedLagBytes } from '../../../../sentinel/successor/allowed-lag.js';
 import { lacksData, whyUnfit } from '../../../../sentinel/successor/successor.js';
-import { healthOf } from '../../../../sentinel/state/health.js';
 import { Lab, S, at, reportOf } from '../../../kit/worlds/lab.js';
 
 /** A master that writes 1 MB every 100 ms for `busyMs`, and then nothing for `idleMs`. */
