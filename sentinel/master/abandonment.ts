@@ -32,7 +32,7 @@ import { mayRollBack } from '../data/rollback-witnesses.js';
 /**
  * Whether enough voters to win an election cannot reach the master, so that clients probably cannot either. The master
  * is retained if they cannot reach a possible successor. If its process does not respond at all, its local monitor
- * decides alone (`busy-master.ts`).
+ * decides alone (`isSpared`).
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
   // Just after a partition, a peer still waits for the responses that were lost in it.
