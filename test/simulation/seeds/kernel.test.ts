@@ -5,17 +5,21 @@ import { runKernel } from '../../../tools/simulator/kernel/kernel-world.js';
 /** Find another with: npm run simulate -- --kernel --seeds 2000 --stop --without RULE */
 const REVEALING_SEEDS: readonly (readonly [Rule, number])[] = [
   ['lease-promise', 2],
-  ['margin', 95],
-  ['withdraw-grant', 32],
-  ['counted-withdrawals', 193],
-  ['disarmed-master-stays', 25],
-  ['record-before-disarm', 32],
-  ['one-vote-an-epoch', 73],
+  ['wait-after-restart', 22],
+  ['margin', 170],
+  ['withdraw-grant', 45],
+  ['counted-withdrawals', 22],
+  ['disarmed-master-stays', 14],
+  ['record-before-disarm', 54],
+  ['one-vote-an-epoch', 3],
+  ['group-state-on-majority', 2],
+  ['one-sole-voter', 6],
+  ['both-majorities', 65],
 ];
 
 describe('the kernel under a random policy', () => {
   for (const [seeds, tag] of [
-    [15, ''],
+    [20, ''],
     [1500, ' @long'],
   ] as const) {
     it(`lets ${seeds} worlds change their master, and never have two${tag}`, function () {
@@ -29,6 +33,7 @@ describe('the kernel under a random policy', () => {
   for (const [rule, seed] of REVEALING_SEEDS) {
     it(`is found unsafe without ${rule}`, () => {
       expect(runKernel(seed, new Set([rule])).violation?.rule).to.match(/^one-/);
+      expect(runKernel(seed, new Set()).violation).to.equal(null);
     });
   }
 });

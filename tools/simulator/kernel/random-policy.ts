@@ -29,10 +29,49 @@ export interface Turn {
   readonly hosts: readonly KernelHost[];
   /** Whether it is this monitor's time to lead. The others rarely try, or no leader would finish anything. */
   readonly isEager: boolean;
+  readonly habits: Habits;
+  /** Tells the checks which group state a write in this epoch has replaced. */
+  readonly noteWrite: (epoch: number, before: GroupState | null) => void;
+}
+
+/** How the policy of one world behaves. Chances are per mille. */
+export interface Habits {
+  /** Each occurs as often as it is to be picked. */
+  readonly moves: readonly Move[];
+  readonly changes: readonly Change[];
+  /** The chance that a leader leaves a stable group state of its epoch alone. */
+  readonly patience: number;
+  /** The chance that a write takes the plausible next step. */
+  readonly diligence: number;
+  /** The chance that a leader writes again at once. */
+  readonly haste: number;
+  /** The chance that a monitor campaigns although it is not its time. */
+  readonly rivalry: number;
+}
+
+type Move = (turn: Turn) => unknown;
+type Change = (turn: Turn, before: GroupState) => Partial<GroupState>;
+
+/** Each world does a few things often and others never, because an even mix rarely repeats anything (swarm testing). */
+export function drawHabits(random: SeededRandom, founders: number): Habits {
+  const { master, watchdog, soleVoter, members } = CHANGES;
+  const subjects = [Object.values(CHANGES).flat(), master, watchdog, members];
+  const changes = founders === 2 && random.chance(350) ? soleVoter : random.pick(subjects);
+  const moves = MOVES.flatMap(([weight, move]) =>
+    Array.from({ length: weight * random.pick([weight < 10 ? 0 : 1, 1, 1, 3]) }, () => move),
+  );
+  return {
+    moves,
+    changes,
+    patience: random.pick([700, 930, 930]),
+    diligence: random.pick(changes === members ? [50, 700] : [200, 700, 700]),
+    haste: random.pick(changes === members ? [0, 800, 800] : [0, 0, 500]),
+    rivalry: random.pick([20, 20, 200]),
+  };
 }
 
 /** What a monitor may do at any time, and how often it does in comparison. */
-export const MOVES: readonly (readonly [weight: number, move: (turn: Turn) => unknown])[] = [
+const MOVES: readonly (readonly [weight: number, move: Move])[] = [
   [30, sendHeartbeat],
   [15, sendLinkHeartbeat],
   [15, ({ view }) => kernel.applyRenewals(view)],
@@ -74,6 +113,7 @@ export function receive(turn: Turn, from: MonitorId, message: Message): void {
     kernel.vote(view, from, message.epoch, random.chance(50) ? { kind: 'busy' } : null);
   if (message.kind === 'vote') kernel.onVote(view, from, message);
   if (message.kind === 'written') kernel.onWritten(view, from, message);
+  if (message.kind === 'written' && random.chance(500)) kernel.wantDisarmed(view, true);
   if (message.kind === 'vote') kernel.noteLeader(view, message.promised);
   if ((message.kind === 'vote' || message.kind === 'written') && random.chance(500)) writeAnything(turn);
   if (message.kind === 'leased') kernel.onLeased(view, from, message);
@@ -110,7 +150,7 @@ function campaign(turn: Turn): void {
   const { view, random } = turn;
   const { promised, groupState } = view.record;
   const isLeading = view.term?.epoch === promised && view.term.isElected;
-  if (!random.chance(turn.isEager && !isLeading ? 1000 : 20)) return;
+  if (!random.chance(turn.isEager && !isLeading ? 1000 : turn.habits.rivalry)) return;
   const next = epoch(promised + random.pick([0, 1, 1, 1, 2]));
   if (kernel.campaign(view, next)) sendAll(turn, { kind: 'voteRequest', epoch: next, purpose: 'change', groupState });
 }
@@ -121,17 +161,27 @@ function repeatWrite(turn: Turn): void {
 }
 
 function writeAnything(turn: Turn): void {
-  const { view, random } = turn;
+  const { view, random, habits } = turn;
   kernel.takeOffice(view);
-  const before = view.record.groupState ?? firstGroupState(turn);
+  const { groupState, promised } = view.record;
   // A master needs some time under one group state to get its lease.
-  if (before.epoch === view.record.promised && before.phase === 'stable' && random.chance(930)) return;
+  if (groupState?.epoch === promised && groupState.phase === 'stable' && random.chance(habits.patience)) return;
+  do writeOnce(turn);
+  while (random.chance(habits.haste));
+}
+
+function writeOnce(turn: Turn): void {
+  const { view, random, habits } = turn;
+  const { groupState } = view.record;
+  const before = groupState ?? firstGroupState(turn);
   const version = { epoch: view.term?.epoch ?? view.record.promised, version: before.version + 1 };
-  const first = random.chance(700) ? nextStep : random.pick(CHANGES);
-  const others = Array.from({ length: random.pick([0, 0, 0, 1, 2]) }, () => random.pick(CHANGES));
+  const first = random.chance(habits.diligence) ? nextStep : random.pick(habits.changes);
+  const others = Array.from({ length: random.pick([0, 0, 0, 1, 2]) }, () => random.pick(habits.changes));
   const next = { ...before, ...version };
   for (const change of [first, ...others]) Object.assign(next, change(turn, before));
-  if (kernel.write(view, next, {}) === null) repeatWrite(turn);
+  if (kernel.write(view, next, {}) !== null) return;
+  turn.noteWrite(next.epoch, groupState);
+  repeatWrite(turn);
 }
 
 /** Completes the change that is in progress, or begins to replace the master. */
@@ -144,18 +194,23 @@ function nextStep(turn: Turn, { epoch: written, target, next, version }: GroupSt
 
 const STABLE = { phase: 'stable', target: null } as const;
 
-const CHANGES: readonly ((turn: Turn, before: GroupState) => Partial<GroupState>)[] = [
-  () => STABLE,
-  (_, { master, target }) => ({ ...STABLE, master: target ?? master }),
-  (turn) => ({ master: anyServer(turn) }),
-  (turn) => ({ phase: 'promoting', target: anyServer(turn) }),
-  (turn) => ({ phase: 'switchover', target: anyServer(turn) }),
-  ({ random }) => ({ isDisarmed: random.chance(400) || undefined }),
-  ({ random }, { voters }) => ({ soleVoter: random.chance(700) ? random.pick(voters) : undefined }),
-  (turn, before) => ({ next: otherMembers(turn, before) }),
-  (turn, before) => ({ ...(before.next ?? otherMembers(turn, before)), next: null }),
-  () => ({ next: null }),
-];
+/** By what they change. */
+const CHANGES: Readonly<Record<'master' | 'watchdog' | 'soleVoter' | 'members', readonly Change[]>> = {
+  master: [
+    () => STABLE,
+    (_, { master, target }) => ({ ...STABLE, master: target ?? master }),
+    (turn) => ({ master: anyServer(turn) }),
+    (turn) => ({ phase: 'promoting', target: anyServer(turn) }),
+    (turn) => ({ phase: 'switchover', target: anyServer(turn) }),
+  ],
+  watchdog: [({ random }) => ({ isDisarmed: random.chance(400) || undefined })],
+  soleVoter: [({ random }, { voters }) => ({ soleVoter: random.chance(700) ? random.pick(voters) : undefined })],
+  members: [
+    (turn, before) => ({ next: otherMembers(turn, before) }),
+    (turn, before) => ({ ...(before.next ?? otherMembers(turn, before)), next: null }),
+    () => ({ next: null }),
+  ],
+};
 
 function anyServer({ random, view }: Turn): ServerId {
   return random.pick(serversOf(view));
