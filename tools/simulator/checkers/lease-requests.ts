@@ -2,7 +2,7 @@
 
 import type { Message, MonitorId } from '../../../sentinel/index.js';
 
-interface LeaseRequest {
+export interface LeaseRequest {
   /** When it arrived, on the world's clock. */
   readonly atMs: number;
   readonly lengthMs: number;

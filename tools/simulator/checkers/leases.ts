@@ -6,19 +6,23 @@ import { worldTime, type Host } from '../model/host.js';
 import type { Observer, Cluster } from '../model/cluster.js';
 import type { ModelServer } from '../model/model-server.js';
 import { Violation } from '../model/violation.js';
-import { configsOf } from '../model/timeouts.js';
 import { electoratesOf, holdsForMajority, isNewer, localMonitorOf, newestGroupState } from '../model/voters.js';
 import { trackAssumptions } from './assumptions.js';
+import { LeaseInUse } from './lease-in-use.js';
 import { LeaseRequests } from './lease-requests.js';
 
 export function watchLeases(cluster: Cluster): Observer {
   const assumptions = trackAssumptions(cluster);
   const requests = new LeaseRequests();
+  const inUse = new LeaseInUse(cluster);
   const promises = new Map<MonitorId, LeasePromise>();
   const electorates = new Map<MonitorId, Electorates>();
   const longest = new Map<MonitorId, number>();
   return {
-    onStart: (host) => void promises.delete(host.monitor),
+    onStart: (host) => {
+      promises.delete(host.monitor);
+      inUse.onStart(host);
+    },
     onStateLost: (host) => {
       assumptions.observer.onStateLost?.(host);
       longest.set(host.monitor, longestOf(cluster));
@@ -30,15 +34,18 @@ export function watchLeases(cluster: Cluster): Observer {
     onDelivered: (to, from, message) => {
       requests.note(to.monitor, from, message, cluster.scheduler.now);
       if (message.kind === 'release' && promises.get(to.monitor)?.localMonitor === from) promises.delete(to.monitor);
+      const granted = message.kind === 'leased' ? requests.find(from, to.monitor, message.seq) : undefined;
+      if (granted !== undefined) inUse.onGrant(to, from, granted);
     },
     onEffect: (host, effect) => {
       assumptions.observer.onEffect?.(host, effect);
       if (effect.kind === 'claimVirtualAddress') {
-        const atMs = fencedAtMs(cluster, host, effect.untilMs);
+        const atMs = fencedAtMs(host, effect.untilMs, inUse.lengthMs(host));
         if (!isCovered(cluster, { localMonitor: host, atMs, promises, electorates, longest }))
           throw uncovered(host, atMs);
       }
       if (effect.kind !== 'send') return;
+      if (effect.message.kind === 'heartbeat') inUse.onHeartbeat(host);
       const votedFor = voteIn(host, effect);
       if (votedFor !== null && promises.get(host.monitor)?.localMonitor !== votedFor)
         promises.set(host.monitor, { localMonitor: votedFor, untilMs: Number.NEGATIVE_INFINITY });
@@ -106,12 +113,10 @@ function bindsEveryLeader(cluster: Cluster, server: ModelServer): boolean {
 
 /**
  * A local monitor claims the virtual addresses until the moment it would start fencing, and fencing may take a fifth of
- * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment. After a change
- * of the setting, it may still go by the shorter lease.
+ * the lease. The promises must cover all of that time, because the monitor can be cut off at any moment.
  */
-function fencedAtMs(cluster: Cluster, localMonitor: Host, claimedUntilMs: number): number {
-  const shortestMs = Math.min(...configsOf(cluster, localMonitor).map((config) => config.lease.lengthMs));
-  return worldTime(localMonitor, claimedUntilMs + shortestMs / 5);
+function fencedAtMs(localMonitor: Host, claimedUntilMs: number, lengthMs: number): number {
+  return worldTime(localMonitor, claimedUntilMs + lengthMs / 5);
 }
 
 /** The longest lease that any monitor has promised. */

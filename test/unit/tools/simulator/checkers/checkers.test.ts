@@ -303,6 +303,15 @@ describe('the writer and lease checkers', () => {
     expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('no majority has promised it a lease');
   });
 
+  it('detect a local monitor that still plans its fence by a former lease, once it holds the longer one', () => {
+    const world = healthyWorld([watchLeases], { settings: { hasVirtualAddress: true } });
+    const { fenceLeadMs } = world.state(5).periods;
+    for (const n of [5, 6, 7]) world.reconfigure(n, { lease: { lengthMs: 4 * lease.lengthMs, marginMs: 400 } });
+    world.run(5000);
+    world.state(5).periods = { ...world.state(5).periods, fenceLeadMs };
+    expect(() => world.run(5000)).to.throw('no majority has promised it a lease');
+  });
+
   it('count the promises of the current voters, even if the disk of the local monitor still has former ones', () => {
     let watch: Observer = {};
     const world = healthyWorld([(cluster) => (watch = watchLeases(cluster))]);
