@@ -76,7 +76,6 @@ export type { Backoff } from './master/confirmation.js';
 export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
 export { followsFormerGroup, requiredReplicas, waivedReplicas } from './fencing/replica-minimum.js';
 export type { WriteStop } from './fencing/write-stop.js';
-export { SAVE_RETRY_MS } from './repair/diverged-writes.js';
 export { isBusy } from './consensus/admission.js';
 export { forecast, type FailoverBudget, type Forecast, type HostLoss, type ServerOutlook } from './show/forecast.js';
 export type { FirstStart, Note } from './show/notes.js';

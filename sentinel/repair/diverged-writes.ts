@@ -10,7 +10,7 @@ import type { ActionResult } from '../model/action.js';
 import type { ServerReport } from '../model/report.js';
 import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
 
-export const SAVE_RETRY_MS = 10_000;
+const SAVE_RETRY_MS = 10_000;
 
 /** After a partition, a monitor may reconnect this much later than its server. */
 const LOCAL_MONITOR_WAIT_MS = 3000;

@@ -1,6 +1,6 @@
 // Defines when a group has recovered from its faults, and how long that may take (`recovery`).
 
-import { SAVE_RETRY_MS, type GroupSnapshot } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { isHealthy, snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Cluster } from '../model/cluster.js';
@@ -21,6 +21,9 @@ function hasConfiguredAcknowledgements(cluster: Cluster, master: ModelServer): b
   if (wanted === undefined || wanted >= order.length) return true;
   return [acknowledgements?.required, acknowledgements?.guaranteed, master.waitsFor].every((each) => each === wanted);
 }
+
+/** How long a monitor may wait before it tries again to save diverged writes. */
+const SAVE_RETRY_MS = 10_000;
 
 /**
  * How long the group may take to recover after all faults end. The timeout is extended if a server lost its data,
