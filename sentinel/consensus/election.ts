@@ -15,6 +15,7 @@ import {
   kernel,
 } from '../kernel/index.js';
 import { activityOf } from '../detection/activity.js';
+import { isClosed } from '../master/abandonment.js';
 import { countAgreeing } from '../detection/verdict.js';
 import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
@@ -180,12 +181,13 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
 
 /**
  * Whether a new group state from the candidate would fail to restore the master. A fenced master gets its lease under a
- * group state of the latest epoch. An `unfence-failed` or suspended master may also be waiting for one, which only its
- * local monitor knows.
+ * group state of the latest epoch. An `unfence-failed`, suspended or closed master may also be waiting for one, which
+ * only its local monitor knows.
  */
 function isUnrecoverableBy(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
-  const mayAwaitLease = health.evidence === 'unfence-failed' || activityOf(state, master) === 'suspended';
+  const mayAwaitLease =
+    health.evidence === 'unfence-failed' || activityOf(state, master) === 'suspended' || isClosed(state, master);
   return isUnusable(health) && !(mayAwaitLease && localMonitorOf(state, master) === candidate);
 }
 

@@ -39,10 +39,15 @@ export function isAbandoned(state: State, master: ServerId): boolean {
   const isMissed = (view: View, monitor: MonitorId): boolean => isUnusable(view) && !isNewlyLinked(state, monitor);
   // Fast path: this runs several times per step, and the master is nearly always reachable.
   if (!mayBeMissed(state, master) || countViews(state, master, isMissed) < needed(state)) return false;
-  if (activityOf(state, master) !== null) return false;
+  if (activityOf(state, master) !== null || isClosed(state, master)) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),
   );
+}
+
+/** Whether the master responds to its local monitor, and no other host can reach it before it is unfenced. */
+export function isClosed(state: State, master: ServerId): boolean {
+  return viewsOf(state, master).some(({ view }) => view.isClosed === true && !isUnusable(view));
 }
 
 /** A cheap check with false positives: also true if a peer cannot reach some other server. */

@@ -116,6 +116,8 @@ export interface ServerReport {
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null if that cannot be told from outside. */
   readonly isFenced: boolean | null;
+  /** It is a master that only its local monitor has been able to reach since it started. An unfence opens it. */
+  readonly isClosed?: true;
   /** Why the server refuses writes; null if its own state allows them. */
   readonly refusal: WriteRefusal | null;
   /** The count of a master that has too few replicas; null if it has enough, or the engine cannot report it. */

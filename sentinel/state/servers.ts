@@ -54,6 +54,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
     ...(report?.safeguards && { safeguards: report.safeguards }),
     ...(provenLineage !== null && provenLineage !== report?.position?.lineage && { formerLineage: provenLineage }),
+    ...(report?.isClosed && { isClosed: true }),
     ...(report?.isRestored && { isRestored: true }),
     ...(isDiscardable(state, health) && { mayDiscard: true }),
     ...(activity !== null && { activity }),

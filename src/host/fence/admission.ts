@@ -60,7 +60,8 @@ export class Admission {
     const concern = this.#concernOf(result.instance);
     const concerns = concern && [...(result.concerns ?? []), concern].slice(0, MAX_CONCERNS);
     const report = concerns === null ? result : { ...result, concerns };
-    return result.role === 'master' && this.#isClosed(result.instance) ? { ...report, isFenced: true } : report;
+    const isClosed = result.role === 'master' && this.#isClosed(result.instance);
+    return isClosed ? { ...report, isFenced: true, isClosed } : report;
   }
 
   /**

@@ -89,7 +89,8 @@ describe('the admission of a local server', () => {
 
   it('reports a restarted master as fenced, and opens it only when it is, and withholds full syncs', async () => {
     host.restart('second');
-    expect([(await host.probe()).isFenced, host.steps]).to.deep.equal([true, ['fence', 'withhold', 'open']]);
+    expect(await host.probe()).to.include({ isFenced: true, isClosed: true });
+    expect(host.steps).to.deep.equal(['fence', 'withhold', 'open']);
   });
 
   it('opens a replica as it is', async () => {
