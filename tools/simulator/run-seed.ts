@@ -37,6 +37,7 @@ import { addExcused, type Excused } from './model/excuses.js';
 import type { ModelServer } from './model/model-server.js';
 import type { Scenario } from './scenario/scenario.js';
 import { UNIVERSAL } from './scenario/upgrades.js';
+import { drawGate } from './scenario/variants.js';
 import type { BreakableRule, Observer, Cluster } from './model/cluster.js';
 import { Violation } from './model/violation.js';
 import { World } from './world/world.js';
@@ -196,6 +197,7 @@ function prepareServers(world: World, { seed, replicaRule, streamMs, reportsAnce
   for (const server of world.servers.values()) {
     const startsFenced = seed % 2 === 0;
     Object.assign(server, { startsFenced, replicaRule, reportsAncestor, streamMs: streamMs[server.n - 5] ?? 0 });
+    if (world.watchdog === 'filter') server.gate = drawGate(seed);
     if (neverPromoted.includes(server.n - 5)) server.priority = 0;
   }
 }

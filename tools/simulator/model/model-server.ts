@@ -37,6 +37,8 @@ export class ModelServer {
   isSuspended = false;
   /** Its monitor's packet filter drops the traffic of all other clients. This outlasts a restart of the server. */
   isBlocked = false;
+  /** The gate has not opened its port since it started, so only its local monitor reaches it. */
+  isClosed = false;
   clientBacklog: (() => void)[] = [];
   backlog: (() => void)[] = [];
   role: 'master' | 'replica' = 'replica';
@@ -60,8 +62,8 @@ export class ModelServer {
   reportsAncestor = true;
   /** It is configured to refuse writes after starting, until it is unfenced. */
   startsFenced = false;
-  /** The packet filter keeps all but its monitor from a new process. */
-  startsBlocked = false;
+  /** How its monitor opens a new process; null if that starts open. */
+  gate: Gate | null = null;
   /** Whether it serves full syncs; null if it cannot withhold them. It withholds them whenever its role or process changes. */
   servesFullSync: boolean | null = null;
   /** It is a replica whose master withholds the full sync that it needs. */
@@ -140,9 +142,9 @@ export class ModelServer {
     return this.role === 'master' && isAnswering && !isRefusing && !this.hasTooFewReplicas;
   }
 
-  /** Whether a block or the watchdog drops the traffic of its clients and replicas. */
+  /** Whether a block, the gate or the watchdog drops the traffic of its clients and replicas. */
   isFilteredAt(nowMs: number): boolean {
-    return this.isBlocked || nowMs >= this.passesUntilMs;
+    return this.isBlocked || (this.isClosed && this.isUp) || nowMs >= this.passesUntilMs;
   }
 
   /** Whether its replica rule forbids writes. */
@@ -207,7 +209,7 @@ export class ModelServer {
     this.#busyUntilMs = 0;
     this.#heldUntilMs = 0;
     this.isFenced = this.startsFenced;
-    this.isBlocked ||= this.startsBlocked;
+    this.isClosed = this.gate !== null;
     this.servesFullSync &&= false;
     this.#pastBarrier.clear();
     if (this.snapshotOffset !== null) this.revertTo(this.snapshotOffset);
@@ -337,7 +339,8 @@ export class ModelServer {
       role,
       instance,
       position,
-      isFenced: isMaster ? this.isFenced : null,
+      isFenced: isMaster ? this.isFenced || this.isClosed : null,
+      ...(isMaster && this.isClosed && { isClosed: true }),
       refusal: this.refusal ?? (isMaster && !this.isFenced && this.hasTooFewReplicas ? 'few-replicas' : null),
       shortage: null,
       ...(this.memory && { memory: this.memory }),
@@ -476,6 +479,13 @@ export function perform(server: ModelServer, action: ServerCommand): ActionResul
     case 'unfence':
       return server.fence(false);
   }
+}
+
+export interface Gate {
+  /** From the probe that finds a new process until its port is open. */
+  readonly admissionMs: number;
+  /** If not, a master stays closed until it is unfenced or demoted, like a Redis that cannot withhold full syncs. */
+  readonly opensMaster: boolean;
 }
 
 /** As in Redis: a master accepts writes only if `minReplicas` replicas have responded within `withinMs`. */

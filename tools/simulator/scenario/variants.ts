@@ -3,6 +3,7 @@
 
 import type { CoreConfig } from '../../../sentinel/index.js';
 import type { Watchdog } from '../model/cluster.js';
+import type { Gate } from '../model/model-server.js';
 import { SeededRandom } from '../model/seeded-random.js';
 import { stabilize, serversOf, type GroupSize, type PlannedFault } from './random-faults.js';
 import { losesTwoMonitors, type PersistentFault } from './persistent-faults.js';
@@ -365,6 +366,14 @@ function pauseAndSetClock(random: SeededRandom, { monitors }: GroupSize, n: numb
 /** A watchdog; power fencing, where clients bypass the watchdog; or nothing, because the watchdog is switched off. */
 export const FENCES = ['filter', 'guard', 'power', 'off'] as const;
 export type Fence = (typeof FENCES)[number];
+
+const GATE_SALT = 67_867_967;
+
+/** Most hosts open a port within milliseconds. A busy one, or one whose first attempt fails, takes longer. */
+export function drawGate(seed: number): Gate {
+  const random = new SeededRandom(seed + GATE_SALT);
+  return { admissionMs: random.pick([5, 5, 50, 600]), opensMaster: random.chance(700) };
+}
 
 const FENCE_SALT = 49_979_693;
 

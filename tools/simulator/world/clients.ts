@@ -13,7 +13,7 @@ export function startClients(world: World, periodMs: number): void {
       const deliver = (): void => {
         if (server.isWritable) world.write(server, bytes);
       };
-      if (server.isHung && server.isUp && !server.isBlocked) server.clientBacklog.push(deliver);
+      if (server.isHung && server.isUp && !server.isBlocked && !server.isClosed) server.clientBacklog.push(deliver);
       else deliver();
     }
     scheduler.later(periodMs, write);

@@ -19,7 +19,7 @@ import { commonOffset } from '../model/lineage.js';
 import { perform, SUPERSEDED, type ModelAction, type ModelServer } from '../model/model-server.js';
 import { answerProbe, limitFullSyncs } from '../model/replication.js';
 import type { Cluster } from '../model/cluster.js';
-import { escalate, maybeReadmit, type ProcessContext } from './server-process.js';
+import { escalate, maybeAdmit, maybeReadmit, type ProcessContext } from './server-process.js';
 import { gatherWrites, prepareSuccessor, type WitnessCheck } from './synchronous-replication.js';
 import { masterIn } from '../model/voters.js';
 
@@ -46,7 +46,10 @@ export function probe(host: Host, effect: ProbeEffect, context: EffectContext): 
   const timeOut = (): void => context.later(host, timeoutMs, () => finish({ kind: 'silent' }));
   const respond = (): void => {
     if (host.incarnation !== incarnation) return;
-    if (host.n === server.n) maybeReadmit(server);
+    if (host.n === server.n) {
+      maybeReadmit(server);
+      maybeAdmit(host, server, context);
+    }
     const result = answerProbe(cluster.servers, server, { depth, instances: host.instances });
     if (!cluster.network.reaches(host.n, server.n)) return timeOut();
     if (depth === 'report' && result.kind === 'answered') limitFullSyncs(cluster.servers, server, fullSync);
@@ -237,7 +240,7 @@ function apply(host: Host, server: ModelServer, action: ModelAction, cluster: Cl
     server.replicaRule = { ...replicaRule, minReplicas: minReplicas(host.state) - waived };
   }
   if (action.kind === 'promote' && host.state !== null) prepareSuccessor(server, host.state);
-  if (action.kind === 'unfence') server.isBlocked = false;
+  if (action.kind === 'unfence') Object.assign(server, { isBlocked: false, isClosed: false });
   const result = perform(server, action);
   cluster.observers.onAction(server, action, host);
   return result;

@@ -68,4 +68,19 @@ export function maybeReadmit(server: ModelServer): void {
   server.isBlocked = false;
 }
 
+/** Models src/host/fence/admission.ts: a new process that has answered its monitor is fenced, and then opened. */
+export function maybeAdmit(host: Host, server: ModelServer, { cluster, later }: ProcessContext): void {
+  const { gate, instance } = server;
+  const isWaiting = (): boolean =>
+    server.isClosed && server.instance === instance && server.isRunning && server.fault === null;
+  if (gate === null || !isWaiting()) return;
+  later(host, gate.admissionMs, () => {
+    if (!isWaiting()) return;
+    if (server.role === 'master') server.fence(true);
+    if (server.role === 'master' && !gate.opensMaster) return;
+    cluster.note(host, () => `opens server ${server.n}`);
+    server.isClosed = false;
+  });
+}
+
 const DONE = { isDone: true, position: null } as const;

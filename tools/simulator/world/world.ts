@@ -65,6 +65,8 @@ const FIRST_HOST = 5;
 
 const FEW_GROUPS = 5;
 
+const QUICK_GATE = { admissionMs: 5, opensMaster: true } as const;
+
 export class World implements Cluster {
   readonly seed: number;
   readonly scheduler: Timeline;
@@ -127,8 +129,10 @@ export class World implements Cluster {
     if (options.settings?.resyncsByItself === true)
       for (const server of this.servers.values()) server.servesFullSync = true;
     options.prepare?.(this);
-    for (const server of this.servers.values())
-      server[this.watchdog === 'filter' ? 'startsBlocked' : 'startsFenced'] = true;
+    for (const server of this.servers.values()) {
+      if (this.watchdog === 'filter') server.gate ??= QUICK_GATE;
+      else server.startsFenced = true;
+    }
     for (const host of this.hosts.values()) this.processes.start(host);
   }
 

@@ -1,0 +1,40 @@
+import { expect } from 'chai';
+import { writableServers } from '../../../tools/simulator/model/group-health.js';
+import { World } from '../../../tools/simulator/world/world.js';
+import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
+
+describe('a server that starts closed', () => {
+  function healthyWorld(): World {
+    const world = new World({ watchdog: 'filter', watch: LEASE_CHECKERS });
+    for (const server of world.servers.values()) server.gate = { admissionMs: 600, opensMaster: false };
+    world.run(3000);
+    return world;
+  }
+
+  it('is reached by other hosts only after its monitor has opened it', () => {
+    const world = healthyWorld();
+    world.kill(6);
+    world.server(6).restart();
+    world.run(3000);
+    expect(world.network.reaches(5, 6)).to.equal(false);
+    world.start(6);
+    world.run(500);
+    expect(world.network.reaches(5, 6)).to.equal(false);
+    world.run(500);
+    expect(world.network.reaches(5, 6)).to.equal(true);
+  });
+
+  it('is the master again after a reboot if no replica could replace it, although only an unfence opens it', () => {
+    const world = healthyWorld();
+    for (const n of [6, 7]) world.server(n).lagBytes = 5000;
+    world.write(world.server(5), 9000);
+    world.run(3000);
+    world.kill(5);
+    world.killServer(5);
+    world.run(5000);
+    world.server(5).restart();
+    world.start(5);
+    world.run(10_000);
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+});
