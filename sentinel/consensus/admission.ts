@@ -1,6 +1,7 @@
 // Limits how many groups form or fail over at the same time. If hundreds began at once, each would wait for all others
 // at every message: leaders would time out, and a new group's master would be fenced before its first lease.
 
+import { idleMs } from '../links/pace.js';
 import { isEnough, localServer, serversOf } from '../kernel/index.js';
 import { isMasterWritable } from '../master/writable.js';
 import { isAcquiringLease } from '../lease/lease.js';
@@ -29,7 +30,7 @@ export function noteProgress(state: State): void {
   else if (!changes.has(group)) changes.set(group, state.now);
   if (!isWaiting(state)) return void waiting.delete(group);
   waiting.add(group);
-  state.sleep.roundAtMs = state.now;
+  if (idleMs(state) > 0) state.sleep.roundAtMs = state.now;
 }
 
 /** Whether so many other groups are changing that this one should not start its election yet. */
