@@ -50,10 +50,10 @@ export function countAgreeing(state: State, server: ServerId): number {
 }
 
 /** How many voters that are present have a view of the server for which `isSo` is true. */
-export function countViews(state: State, server: ServerId, isSo: (view: View, monitor: MonitorId) => boolean): number {
+export function countViews(state: State, server: ServerId, isSo: (view: View) => boolean): number {
   const voters = votersOf(state);
   return viewsOf(state, server).filter(
-    ({ monitor, view }) => isSo(view, monitor) && voters.includes(monitor) && hasSay(state, monitor),
+    ({ monitor, view }) => isSo(view) && voters.includes(monitor) && hasSay(state, monitor),
   ).length;
 }
 

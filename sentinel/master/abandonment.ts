@@ -3,8 +3,7 @@
 // takes over, and killed only if nothing else can stop it.
 
 import { healthOf, localActivity, stableMaster, positionOf } from '../state/servers.js';
-import type { View } from '../model/message.js';
-import { localMonitorOf, serversOf } from '../kernel/index.js';
+import { localMonitorOf, serversOf, isEnough } from '../kernel/index.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { canLead, hasNewLink, needed, isHeardByOthers, isPresent, isNewlyLinked } from '../members/members.js';
@@ -35,10 +34,10 @@ import { mayRollBack } from '../data/rollback-witnesses.js';
  * decides alone (`isSpared`).
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
-  // Just after a partition, a peer still waits for the responses that were lost in it.
-  const isMissed = (view: View, monitor: MonitorId): boolean => isUnusable(view) && !isNewlyLinked(state, monitor);
   // Fast path: this runs several times per step, and the master is nearly always reachable.
-  if (!mayBeMissed(state, master) || countViews(state, master, isMissed) < needed(state)) return false;
+  if (!mayBeMissed(state, master) || countViews(state, master, isUnusable) < needed(state)) return false;
+  // This monitor has only just rejoined a majority, whose members still wait for the responses that the partition lost.
+  if (!isEnough(state, (voter) => isPresent(state, voter) && !isNewlyLinked(state, voter))) return false;
   if (activityOf(state, master) !== null || isClosed(state, master)) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isReachableByMajority(state, server),

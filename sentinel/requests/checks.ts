@@ -2,7 +2,7 @@
 
 import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
 import { conflictOf, mayStore } from '../leader/outcomes.js';
-import { isMember, serversOf, votersOf } from '../kernel/index.js';
+import { isMember, serversOf, votersOf, localMaster } from '../kernel/index.js';
 import { isDataReplaced } from '../maintenance/restore.js';
 import { impossibleMemberChange, invalidMemberChange, noopMemberChange } from './member-checks.js';
 import { isUnstoppable } from '../lease/disarm.js';
@@ -21,7 +21,9 @@ import { unchangedPause } from '../maintenance/pause.js';
 
 /** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */
 export function whyInvalid(state: State, change: Change, from: MonitorId | null): Outcome | null {
-  return absence(state) ?? mistake(state, change) ?? whyNoQuorum(state, from);
+  // No other monitor could store the value of the local master.
+  const sender = change.kind === 'store' && localMaster(state) !== null ? state.config.self : from;
+  return absence(state) ?? mistake(state, change) ?? whyNoQuorum(state, sender);
 }
 
 /** The refusal on a monitor that is not a member: the members ignore its messages. */
@@ -85,6 +87,12 @@ export function busy(state: State, change: Change): Outcome | null {
   }
   const running = [...state.requests.values()].find(isUnderway);
   return running === undefined ? { kind: 'failoverUnderway' } : { kind: 'otherRequest', change: running.change };
+}
+
+/** Whether the master or the members are about to change. No request waits for that, because it would be outdated. */
+export function isGroupChanging({ leadership, record, isOdown }: State): boolean {
+  const isReplacing = 'task' in leadership && leadership.task.kind !== 'update';
+  return isOdown || isReplacing || (record.groupState?.target ?? record.groupState?.next ?? null) !== null;
 }
 
 /** Why the requested change is impossible now; null if it is possible. */

@@ -14,7 +14,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import { planReset } from './reset.js';
-import { absence, settled, busy, impossible, whyInvalid } from './checks.js';
+import { absence, settled, busy, impossible, whyInvalid, isGroupChanging } from './checks.js';
 import type { State } from '../state/state.js';
 
 /** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` renders it. */
@@ -67,8 +67,8 @@ export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failov
 /** Has no side effects. */
 export function previewOf(state: State, change: PreviewedChange): Preview {
   if (change.kind === 'reset') return resetPreview(state);
-  const outcome =
-    whyInvalid(state, change, null) ?? busy(state, change) ?? settled(state, change) ?? impossible(state, change);
+  const other = isGroupChanging(state) ? busy(state, change) : null;
+  const outcome = whyInvalid(state, change, null) ?? other ?? settled(state, change) ?? impossible(state, change);
   if (outcome !== null) return { kind: 'answered', outcome };
   if (change.kind === 'force') {
     const former = state.record.groupState?.master ?? null;

@@ -1,9 +1,10 @@
 // The queue of operator requests. A request is forwarded to the coordinator, and waits there until it can start. The
 // first one that nothing hinders starts, and the others wait for its end.
 
+import { isSameMembership, membershipOf } from '../members/membership.js';
 import { healthOf } from '../state/servers.js';
 import { isDue } from '../state/timers.js';
-import { whyNoQuorum, busy, settled, impossible, whyInvalid, absence } from './checks.js';
+import { whyNoQuorum, busy, settled, impossible, whyInvalid, absence, isGroupChanging } from './checks.js';
 import { leaseForbids, isMember, serversOf, isEnough, send } from '../kernel/index.js';
 import { admit } from '../links/connections.js';
 import { requestReset, resetAnswer } from './reset.js';
@@ -28,7 +29,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   const refusal = isReset ? (absence(state) ?? requestReset(state)) : whyInvalid(state, change, from);
   if (refusal !== null) return answer(state, id, from, refusal);
   const times = { sinceMs: state.now, deadlineMs: state.now + requestTimeoutMs(state), evaluateAfterMs: state.now };
-  const request = { change, from, to: null, ...times };
+  const request = { change, from, to: null, members: membershipOf(state), ...times };
   state.requests.set(id, request);
   if (isReset || maybeForward(state, id, request, coordinatorOf(state))) return;
   if (change.kind === 'add') invite(state, change.monitor);
@@ -66,8 +67,11 @@ function obstacleOf(state: State, request: PendingRequest): Outcome | 'early' | 
   const { change, sinceMs, evaluateAfterMs } = request;
   const outcome = busy(state, change) ?? settled(state, change);
   if (outcome !== null) return outcome;
-  // The operator had another master in mind.
-  if (state.tenureSinceMs > sinceMs) return { kind: 'otherChangeFinished' };
+  // The operator had another master in mind, or other members.
+  const isOutdated = state.tenureSinceMs > sinceMs || !isSameMembership(request.members, membershipOf(state));
+  if (isOutdated) return { kind: 'otherChangeFinished' };
+  // A request is forwarded only once.
+  if ((usableLocalMonitor(state) ?? state.config.self) !== state.config.self) return { kind: 'otherLeader' };
   if (isTooEarlyToCampaign(state) || !isSeenSince(state, evaluateAfterMs ?? sinceMs)) return 'early';
   return whyNoQuorum(state, state.config.self) ?? impossible(state, change) ?? whyNotCaughtUp(state, request);
 }
@@ -88,12 +92,9 @@ const PASSING: ReadonlySet<Outcome['kind']> = new Set<Outcome['kind']>([
   'newServerFollowed',
 ]);
 
-/**
- * Nothing waits for a change of master, after which it would be refused anyway. A successor may be missing only because
- * its probe is overdue: unlike a failover, a switchover can wait.
- */
+/** A successor may also be missing only because its probe is overdue. Unlike a failover, a switchover can wait. */
 function mayPass(state: State, { kind }: Outcome): boolean {
-  if (state.record.groupState?.target) return false;
+  if (isGroupChanging(state)) return false;
   const master = kind === 'noReplica' || kind === 'serverUnfit' ? presentMaster(state) : null;
   const isLate = (server: ServerId): boolean => {
     const { askedAtMs, unansweredSinceMs } = healthOf(state, server);

@@ -15,7 +15,7 @@ import type { Liveness } from './liveness.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
-import type { Version } from '../model/group-state.js';
+import type { Membership, Version } from '../model/group-state.js';
 
 /** Data without methods, so it can be copied and compared. The part that the kernel owns is read-only. */
 export interface State extends Omit<KernelView, keyof PolicyState>, PolicyState {}
@@ -228,6 +228,8 @@ export interface PendingRequest {
   /** The monitor that the request was forwarded to; null while it is executed here. */
   readonly to: MonitorId | null;
   readonly sinceMs: number;
+  /** The members when it arrived, against which it was validated. */
+  readonly members: Membership;
   /** Extended if the disks or the network turn out to be slow. */
   deadlineMs: number;
   /**

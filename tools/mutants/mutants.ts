@@ -551,9 +551,9 @@ export const MUTANTS: readonly Mutant[] = [
     '? before.proposal : undefined) && next.proposal !== undefined && !isNext',
   ),
   mutant(
-    'a request is refused if the master has changed while it waited',
+    'a request is refused if the master or the members have changed while it waited',
     'requests/queue.ts',
-    "if (state.tenureSinceMs > sinceMs) return { kind: 'otherChangeFinished' };",
+    "if (isOutdated) return { kind: 'otherChangeFinished' };",
     '',
   ),
 ];

@@ -53,6 +53,13 @@ describe('the checkpoint', () => {
     expect([5, 6, 7].map(read)).to.deep.equal([null, null, null]);
   });
 
+  it('is refused with the cause by a monitor whose disk is full', () => {
+    const { world, answers, replace } = healthyGroup();
+    world.feed(5, { kind: 'persistFailed', reason: 'ENOSPC' });
+    replace(5, 'unsaved');
+    expect(answers.get('unsaved')).to.equal('monitorMuted');
+  });
+
   it('never makes a switchover fail', () => {
     for (let gapMs = 0; gapMs < 20; gapMs += bySuite({ short: 4, long: 1 })) {
       const { world, answers, read, replace } = healthyGroup();

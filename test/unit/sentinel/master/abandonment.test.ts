@@ -42,6 +42,11 @@ describe('a master that a majority cannot reach', () => {
     const lab = isolatedMaster().cut(7);
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
-    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([false, null]);
+    expect([isAbandoned(state, S(5)), soleObserver(state)]).to.deep.equal([true, null]);
+  });
+
+  it('is kept for a moment by a monitor that has only just rejoined a majority', () => {
+    const views = [master, viewOf(S(6)), viewOf(S(7))];
+    expect(isAbandoned(isolatedMaster().cut(6).cut(7).meet({ views }, { views }).state, S(5))).to.equal(false);
   });
 });

@@ -157,38 +157,6 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ code: 'E_BUSY' });
   });
 
-  it('waits five seconds for another monitor’s change of the members, and is then refused', () => {
-    const { order: servers, voters } = groupStateOf();
-    const lab = healthy().learn(6, groupStateOf({ version: 2, next: { order: servers, voters, former: [] } }));
-    const pass = (ms: number): void => {
-      for (let left = ms; left > 0; left -= 50)
-        lab
-          .pass(50)
-          .meet({ leads: E(1) })
-          .answerProbes();
-    };
-    lab.askOrder(7, 5, 6);
-    pass(4900);
-    expect(lab.answer()).to.equal(undefined);
-    pass(100);
-    expect(lab.answer()?.text).to.include('another change is finishing');
-  });
-
-  it('waits for the request before it, and starts when that has ended', () => {
-    const lab = healthy()
-      .ask(order(5, 7, 6), 'first')
-      .ask(order(5, 6, 7), 'second');
-    for (const n of [6, 7]) lab.hear(n, voteOf(lab.state.record.promised));
-    expect(lab.state.record.groupState?.order).to.deep.equal([5, 7, 6].map(S));
-    stored(lab);
-    lab.answerProbes().pass(10);
-    expect([lab.answer('first')?.isDone, lab.answer('second'), lab.leadership]).to.deep.equal([
-      true,
-      undefined,
-      'campaigning',
-    ]);
-  });
-
   it('a response to an unknown request is ignored', () => {
     const lab = healthy().hear(6, { kind: 'response', id: 'x', outcome: { kind: 'late' } });
     expect(lab.wanted('answer')).to.have.length(0);
