@@ -19,7 +19,7 @@ const REVEALING_SEEDS: readonly (readonly [Rule, number])[] = [
 
 describe('the kernel under a random policy', () => {
   for (const [seeds, tag] of [
-    [20, ''],
+    [40, ''],
     [1500, ' @long'],
   ] as const) {
     it(`lets ${seeds} worlds change their master, and never have two${tag}`, function () {
