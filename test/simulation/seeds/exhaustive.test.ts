@@ -1,7 +1,8 @@
 import { expect } from 'chai';
-import { beginSmallWorld } from '../../../tools/simulator/exhaustive/initial-world.js';
+import { beginSmallWorld, type Opening } from '../../../tools/simulator/exhaustive/initial-world.js';
 import { explore, type Exploration } from '../../../tools/simulator/exhaustive/explore.js';
 import { runExhaustively } from '../../../tools/simulator/exhaustive/plans.js';
+import type { FaultBudget } from '../../../tools/simulator/exhaustive/small-world.js';
 import { isWritable } from '../../../tools/simulator/exhaustive/small-server.js';
 import { transitionsOf } from '../../../tools/simulator/exhaustive/transitions.js';
 import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
@@ -40,7 +41,22 @@ describe('a run through all interleavings', () => {
     it(`finds the steps to a violation without ${rules.join(' and ')}`, () => {
       const found = go(loss, { rules, budget: 3000 });
       expect(found.violation?.rule).to.equal(shows);
-      expect(found.violation?.path[0]).to.equal('the master is lost');
+      expect(found.violation?.path[0]).to.equal('the opening');
+    });
+  }
+
+  for (const [rule, opening, tag] of [
+    ['record-before-disarm', 'disarm', ''],
+    ['one-sole-voter', 'fixed-switchover', ' @long'],
+  ] as const) {
+    it(`finds two masters after a crash and a cut without ${rule}${tag}`, () => {
+      const found = go(opening, { rules: [rule], faultBudget: { crashes: 1, cuts: 1, delays: 0 }, budget: 20_000 });
+      expect(found.violation?.rule).to.equal('one-writer');
+    });
+
+    it(`visits every state of the ${opening} with a cut at any point, and finds no violation @long`, () => {
+      const found = go(opening, { faultBudget: { crashes: 0, cuts: 1, delays: 0 }, budget: 20_000 });
+      expect(found).to.include({ isComplete: true, violation: null });
     });
   }
 
@@ -54,17 +70,17 @@ describe('a run through all interleavings', () => {
       onProgress: () => undefined,
     });
     expect(results.map(({ states }) => states).every((states) => states < 3000)).to.equal(true);
-    expect(results).to.have.length(7);
+    expect(results).to.have.length(10);
   });
 });
 
 interface Given {
   readonly rules?: readonly BreakableRule[];
   readonly budget: number;
-  readonly faultBudget?: { readonly crashes: number; readonly delays: number };
+  readonly faultBudget?: Partial<FaultBudget>;
 }
 
-function go(loss: 'kill' | 'cut', { rules, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
-  const initial = beginSmallWorld(loss, new Set(rules), faultBudget);
+function go(opening: Opening, { rules, budget, faultBudget = { crashes: 0, delays: 0 } }: Given): Exploration {
+  const initial = beginSmallWorld(opening, new Set(rules), faultBudget);
   return explore({ initial, budget, shouldContinue: () => true });
 }

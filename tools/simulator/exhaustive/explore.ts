@@ -39,7 +39,7 @@ const PROGRESS_INTERVAL = 64;
 export function explore({ initial, budget, shouldContinue }: ExploreOptions): Exploration {
   const seen = new Set<string>([keyOf(initial.world)]);
   const stack: { world: SmallWorld; step: Step }[] = [
-    { world: initial.world, step: { label: 'the master is lost', before: null, depth: 0 } },
+    { world: initial.world, step: { label: 'the opening', before: null, depth: 0 } },
   ];
   let [repeats, maxDepth, visited, isComplete] = [0, 0, 0, true];
   for (let top = stack.pop(); top !== undefined && isComplete; top = stack.pop()) {

@@ -12,9 +12,8 @@ export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFo
   if (votedFor !== null) assertFact(next, `vote of ${monitor} in ${promised}`, votedFor);
   if (groupState === null) return next;
   const version = `${groupState.epoch}/${groupState.version}`;
-  const text = `${groupState.phase} ${groupState.master} ${groupState.target ?? ''} ${groupState.order.join(' ')}`;
-  assertFact(next, `group state ${version}`, text);
-  assertFact(next, `copy of ${version} ${groupState.target ?? ''} at ${monitor}`, '');
+  assertFact(next, `group state ${version}`, JSON.stringify(groupState));
+  assertFact(next, `copy of ${version} at ${monitor}`, '');
   return next;
 }
 
@@ -30,11 +29,9 @@ export function withEffect(facts: Facts, monitor: MonitorId, effect: Effect): Fa
   return next;
 }
 
-/** How many disks have stored this version of the group state. */
-export function copiesOf(facts: Facts, version: string, target: string): number {
-  let count = 0;
-  for (const fact of facts.keys()) if (fact.startsWith(`copy of ${version} ${target} at`)) count += 1;
-  return count;
+/** Whether the monitor has ever had this version of the group state on its disk. */
+export function hasCopy(facts: Facts, version: string, monitor: MonitorId): boolean {
+  return facts.has(`copy of ${version} at ${monitor}`);
 }
 
 /** Throws if the key already has a different value. */

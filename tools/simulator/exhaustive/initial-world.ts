@@ -2,11 +2,11 @@
 
 import {
   epoch,
-  hostOf,
   monitorId,
   newPipeline,
   serverId,
   smallGroup,
+  type Change,
   type CoreConfig,
   type DurableRecord,
   type MonitorId,
@@ -14,12 +14,15 @@ import {
   type GroupState,
 } from '../../../sentinel/index.js';
 import type { BreakableRule } from '../model/cluster.js';
-import { feed, passTime, start } from './run-monitors.js';
+import { cutOffFirstHost, feed, passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
 
-/** How the master of a small world is lost. A switchover is led by its monitor, which must delegate the promotion. */
-export type Loss = 'kill' | 'cut' | 'switchover';
+/**
+ * What happens to a healthy small world: its master is killed or cut off, or an operator asks for a change. A switchover
+ * is led by the master's monitor, which must delegate the promotion. A fixed master has only one other host.
+ */
+export type Opening = 'kill' | 'cut' | 'switchover' | 'fixed-switchover' | 'removal' | 'disarm';
 
 export interface InitialWorld {
   readonly world: SmallWorld;
@@ -30,58 +33,68 @@ const HOSTS = [5, 6, 7] as const;
 
 const LEASE = { lengthMs: 500, marginMs: 100 } as const;
 
-/** How long the group is healthy before it loses its master. */
+/** How long the group is healthy before the opening. */
 const HEALTHY_MS = 1000;
+
+/** A world with cuts has its faults only during this time, in which an operator's change ends. */
+const CHANGE_MS = 20;
 
 /** How long the world is explored after that. */
 const AFTER_MS = 2500;
 
-/** Three monitors and three servers that are healthy for a while, and then lose their master. */
 export function beginSmallWorld(
-  loss: Loss,
+  opening: Opening,
   rules: ReadonlySet<BreakableRule>,
   faultBudget: Partial<FaultBudget>,
 ): InitialWorld {
-  const configs = new Map(HOSTS.map((n) => [monitorOf(n), configOf(monitorOf(n), rules)] as const));
+  const hasFixedMaster = opening === 'fixed-switchover';
+  const hosts = hasFixedMaster ? HOSTS.slice(0, 2) : HOSTS;
+  const [servers, voters] = [hosts.map(serverOf), hosts.map(monitorOf)];
+  const groupState = { ...GROUP_STATE, order: servers, voters, ...(hasFixedMaster && { soleVoter: monitorOf(5) }) };
+  const sabotage = new Set([...rules].filter((rule) => rule !== 'persist-before-send'));
+  const settings = { servers, voters, quorum: null, downAfterMs: 500, lease: LEASE, hasFixedMaster, sabotage };
   const world: SmallWorld = {
     now: 0,
-    monitors: new Map(HOSTS.map((n) => [monitorOf(n), newMonitor(monitorOf(n))] as const)),
-    servers: new Map(HOSTS.map((n) => [serverOf(n), newServer(n, rules)] as const)),
+    monitors: new Map(voters.map((id) => [id, newMonitor(id, { ...RECORD, groupState })])),
+    servers: new Map(hosts.map((n) => [serverOf(n), newServer(n, rules)] as const)),
     links: new Map(),
     cutOff: new Set(),
     facts: new Map(),
-    left: { crashes: 0, losses: 0, delays: 0, untilMs: HEALTHY_MS },
+    left: { crashes: 0, losses: 0, cuts: 0, delays: 0, faultsUntilMs: 0, untilMs: HEALTHY_MS },
     sabotage: rules,
   };
-  for (const [id, config] of configs) {
-    const monitor = world.monitors.get(id);
-    if (monitor !== undefined) start(world, monitor, config);
-  }
+  for (const monitor of world.monitors.values()) start(world, monitor, smallGroup({ self: monitor.id, ...settings }));
   while (world.now < HEALTHY_MS) passTime(world);
-  const left = { crashes: 1, losses: 0, delays: 1, untilMs: HEALTHY_MS + AFTER_MS, ...faultBudget };
-  return { world: { ...lose(world, loss), left }, configs };
+  const isWatchdogOff = opening === 'disarm';
+  const configs = new Map(voters.map((self) => [self, smallGroup({ self, ...settings, isWatchdogOff })]));
+  open({ world, configs }, opening);
+  const untilMs = HEALTHY_MS + AFTER_MS;
+  const faultsUntilMs = (faultBudget.cuts ?? 0) > 0 ? HEALTHY_MS + CHANGE_MS : untilMs;
+  world.left = { crashes: 1, losses: 0, cuts: 0, delays: 1, faultsUntilMs, untilMs, ...faultBudget };
+  return { world, configs };
 }
 
-function lose(world: SmallWorld, loss: Loss): SmallWorld {
-  const monitor = world.monitors.get(monitorOf(5));
-  if (loss === 'switchover' && monitor !== undefined) {
-    feed(world, monitor, { kind: 'requested', id: 'move', change: { kind: 'order', order: [6, 5, 7].map(serverOf) } });
-    return world;
+function open({ world, configs }: InitialWorld, opening: Opening): void {
+  const [monitor, master] = [world.monitors.get(monitorOf(5)), world.servers.get(serverOf(5))];
+  const config = configs.get(monitorOf(5));
+  if (monitor === undefined || master === undefined || config === undefined) throw new RangeError('no first host');
+  const request = (change: Change): void => feed(world, monitor, { kind: 'requested', id: opening, change });
+  switch (opening) {
+    case 'kill':
+      return void world.servers.set(master.id, { ...master, isUp: false });
+    case 'cut':
+      return cutOffFirstHost(world);
+    case 'disarm':
+      return feed(world, monitor, { kind: 'reconfigured', config });
+    case 'removal':
+      return request({ kind: 'remove', monitor: monitorOf(7), server: serverOf(7) });
+    default:
+      return request({ kind: 'order', order: [6, 5, 7].map(serverOf).filter((server) => world.servers.has(server)) });
   }
-  const master = world.servers.get(serverOf(5));
-  if (loss === 'cut' || master === undefined) return { ...world, cutOff: new Set([hostOf(serverOf(5))]) };
-  world.servers.set(master.id, { ...master, isUp: false });
-  return world;
 }
 
-function configOf(self: MonitorId, rules: ReadonlySet<BreakableRule>): CoreConfig {
-  const sabotage = new Set([...rules].filter((rule) => rule !== 'persist-before-send'));
-  const names = { servers: HOSTS.map(serverOf), voters: HOSTS.map(monitorOf) };
-  return smallGroup({ self, ...names, downAfterMs: 500, lease: LEASE, sabotage });
-}
-
-function newMonitor(id: MonitorId): SmallMonitor {
-  return { id, state: null, disk: RECORD, pipeline: newPipeline(), probes: [], action: null };
+function newMonitor(id: MonitorId, disk: DurableRecord): SmallMonitor {
+  return { id, state: null, disk, pipeline: newPipeline(), probes: [], action: null };
 }
 
 function newServer(n: (typeof HOSTS)[number], rules: ReadonlySet<BreakableRule>): SmallServer {

@@ -1,26 +1,31 @@
 // The small worlds that `--exhaustive` explores, and how they share the budget.
 
 import type { BreakableRule } from '../model/cluster.js';
-import { beginSmallWorld, type Loss } from './initial-world.js';
+import { beginSmallWorld, type Opening } from './initial-world.js';
 import { explore, type Exploration } from './explore.js';
 import type { FaultBudget } from './small-world.js';
 
-/** One small world, and the faults that are possible besides the loss of its master. */
+/** One small world, and the faults that are possible after its opening. */
 interface Plan {
   readonly name: string;
-  readonly loss: Loss;
+  readonly opening: Opening;
   readonly faultBudget: Partial<FaultBudget>;
 }
 
+const CRASH_AND_CUT = { crashes: 1, cuts: 1, delays: 0 };
+
 /** Smallest first, so that the later plans inherit the unused budget. */
 const PLANS: readonly Plan[] = [
-  { name: 'host cut off, one delay', loss: 'cut', faultBudget: { crashes: 0, delays: 1 } },
-  { name: 'host cut off, one lost message', loss: 'cut', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
-  { name: 'master killed', loss: 'kill', faultBudget: { crashes: 0, delays: 0 } },
-  { name: 'master killed, one lost message', loss: 'kill', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
-  { name: 'host cut off, one crash, one delay', loss: 'cut', faultBudget: { crashes: 1, delays: 1 } },
-  { name: 'master killed, one crash', loss: 'kill', faultBudget: { crashes: 1, delays: 0 } },
-  { name: 'switchover, one crash', loss: 'switchover', faultBudget: { crashes: 1, delays: 0 } },
+  { name: 'host cut off, one delay', opening: 'cut', faultBudget: { crashes: 0, delays: 1 } },
+  { name: 'host cut off, one lost message', opening: 'cut', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
+  { name: 'master killed', opening: 'kill', faultBudget: { crashes: 0, delays: 0 } },
+  { name: 'master killed, one lost message', opening: 'kill', faultBudget: { crashes: 0, delays: 0, losses: 1 } },
+  { name: 'host cut off, one crash, one delay', opening: 'cut', faultBudget: { crashes: 1, delays: 1 } },
+  { name: 'master killed, one crash', opening: 'kill', faultBudget: { crashes: 1, delays: 0 } },
+  { name: 'watchdog disarmed, one crash, one cut', opening: 'disarm', faultBudget: CRASH_AND_CUT },
+  { name: 'switchover of a fixed master, one crash, one cut', opening: 'fixed-switchover', faultBudget: CRASH_AND_CUT },
+  { name: 'voter removed, one crash, one cut', opening: 'removal', faultBudget: CRASH_AND_CUT },
+  { name: 'switchover, one crash', opening: 'switchover', faultBudget: { crashes: 1, delays: 0 } },
 ];
 
 export interface PlanResult extends Exploration {
@@ -44,11 +49,11 @@ export function runExhaustively(options: ExhaustiveOptions): readonly PlanResult
   const beganMs = nowMs();
   const results: PlanResult[] = [];
   let left = options.budget;
-  for (const [index, { name, loss, faultBudget }] of PLANS.entries()) {
+  for (const [index, { name, opening, faultBudget }] of PLANS.entries()) {
     const planBeganMs = nowMs();
     const untilMs = beganMs + (options.timeoutMs * (index + 1)) / PLANS.length;
     const found = explore({
-      initial: beginSmallWorld(loss, rules, faultBudget),
+      initial: beginSmallWorld(opening, rules, faultBudget),
       budget: Math.ceil(left / Math.max(1, PLANS.length - index)),
       shouldContinue: (states) => {
         options.onProgress(name, states);

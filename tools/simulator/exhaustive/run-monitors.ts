@@ -16,6 +16,7 @@ import {
   watchdogCommand,
   type CoreConfig,
   type Effect,
+  type GroupState,
   type Input,
   type LivenessInput,
   type MonitorId,
@@ -27,7 +28,7 @@ import {
 } from '../../../sentinel/index.js';
 import { unpersistedPromise } from '../checkers/durability.js';
 import { Violation } from '../model/violation.js';
-import { copiesOf, withEffect, withRecord } from './facts.js';
+import { hasCopy, withEffect, withRecord } from './facts.js';
 import { execute, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';
 
@@ -113,6 +114,11 @@ export function endAction(world: SmallWorld, monitor: SmallMonitor): void {
   if (action === null) return;
   monitor.action = null;
   act(world, monitor, action, action.requester);
+}
+
+/** Messages that are in flight still arrive. */
+export function cutOffFirstHost(world: SmallWorld): void {
+  world.cutOff = new Set([...world.monitors.keys()].slice(0, 1).map(hostOf));
 }
 
 export function isOpen({ cutOff }: SmallWorld, a: MonitorId | ServerId, b: MonitorId | ServerId): boolean {
@@ -239,16 +245,15 @@ function checkWriters({ servers, now }: SmallWorld): void {
   if (writers.length > 1) throw new Violation('one-writer', `${writers.join(' and ')} accept writes at the same time`);
 }
 
-/** A majority of the disks must have the same plan. The leader's need not be among them. */
+/** A majority of the plan's voters must have it on disk, or its sole voter. The leader need not be among them. */
 function checkPromotion(world: SmallWorld, { id }: SmallMonitor, { server }: SmallAction): void {
-  const groupStates = [...world.monitors.values()].map(({ disk }) => disk?.groupState ?? null);
-  const plans = groupStates.filter((groupState) => groupState?.target === server);
-  const copies = plans.map((plan) =>
-    plan === null ? 0 : copiesOf(world.facts, `${plan.epoch}/${plan.version}`, server),
+  const plans = [...world.monitors.values()].flatMap(({ disk }) =>
+    disk?.groupState?.target === server ? disk.groupState : [],
   );
-  if (Math.max(0, ...copies) * 2 > world.monitors.size) return;
-  throw new Violation(
-    'group-state-before-promotion',
-    `${id} promotes ${server}, but only ${Math.max(0, ...copies)} disks have the plan`,
-  );
+  const isStored = ({ epoch, version, voters, soleVoter }: GroupState): boolean => {
+    const deciding = soleVoter === undefined ? voters : [soleVoter];
+    return 2 * deciding.filter((voter) => hasCopy(world.facts, `${epoch}/${version}`, voter)).length > deciding.length;
+  };
+  if (plans.some(isStored)) return;
+  throw new Violation('group-state-before-promotion', `${id} promotes ${server}, but too few disks have the plan`);
 }

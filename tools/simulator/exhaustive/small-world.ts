@@ -3,6 +3,7 @@
 import type {
   DurableRecord,
   Effect,
+  Liveness,
   MonitorId,
   Pipeline,
   Requester,
@@ -19,7 +20,7 @@ export interface SmallWorld {
   readonly servers: Map<ServerId, SmallServer>;
   /** The messages in flight in each direction, oldest first. */
   readonly links: Map<string, Envelope[]>;
-  readonly cutOff: ReadonlySet<string>;
+  cutOff: ReadonlySet<string>;
   facts: Facts;
   left: FaultBudget;
   readonly sabotage: ReadonlySet<BreakableRule>;
@@ -29,8 +30,12 @@ export interface SmallWorld {
 export interface FaultBudget {
   readonly crashes: number;
   readonly losses: number;
+  /** How often the first master's host may be cut off. */
+  readonly cuts: number;
   /** How often time may pass while a message is in flight. */
   readonly delays: number;
+  /** Until when monitors may die and start, and hosts be cut off. */
+  readonly faultsUntilMs: number;
   readonly untilMs: number;
 }
 
@@ -81,7 +86,6 @@ const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   'timers',
   'connections',
   'pace',
-  'liveness',
   'seq',
   'echoes',
 ]);
@@ -89,8 +93,14 @@ const IGNORED_FIELDS: ReadonlySet<string> = new Set([
 /** Omits the ignored fields, and sorts maps and sets. */
 function flat(key: string, value: unknown): unknown {
   if (IGNORED_FIELDS.has(key)) return undefined;
+  if (key === 'liveness') return renewalsOf(value as Liveness);
   if (!(value instanceof Map) && !(value instanceof Set)) return value;
   return [...value].map((each: unknown) => (isList(each) ? each : [each])).toSorted(byText);
+}
+
+/** The times by which the links extend promises and leases. */
+function renewalsOf({ sentAtMs, links }: Liveness): unknown {
+  return [sentAtMs, new Map([...links].map(([peer, { heardAtMs, ackedAtMs }]) => [peer, [heardAtMs, ackedAtMs]]))];
 }
 
 function isList(value: unknown): value is readonly unknown[] {

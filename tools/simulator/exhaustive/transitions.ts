@@ -2,8 +2,8 @@
 
 import { newPipeline, type CoreConfig, type MonitorId } from '../../../sentinel/index.js';
 import { withRecord } from './facts.js';
-import { endAction, endWriting, feed, isOpen, passTime, start } from './run-monitors.js';
-import { copyWorld, type Envelope, type FaultBudget, type SmallMonitor, type SmallWorld } from './small-world.js';
+import { cutOffFirstHost, endAction, endWriting, feed, isOpen, passTime, start } from './run-monitors.js';
+import { copyWorld, type Envelope, type SmallMonitor, type SmallWorld } from './small-world.js';
 
 /** The most time that passes in one transition. */
 const QUIET_MS = 50;
@@ -29,7 +29,10 @@ export function transitionsOf(world: SmallWorld, configs: ReadonlyMap<MonitorId,
   };
   addDeliveries(world, add);
   for (const monitor of world.monitors.values()) addProgress(monitor, add);
-  for (const monitor of world.monitors.values()) addLifecycle({ world, monitor, configs }, add);
+  if (world.now <= world.left.faultsUntilMs) {
+    for (const monitor of world.monitors.values()) addLifecycle({ world, monitor, configs }, add);
+    if (world.left.cuts > 0) add('the first host is cut off', (copy) => cutOffFirstHost(spend(copy, 'cuts')));
+  }
   if (world.now >= world.left.untilMs) return transitions;
   if (isQuiet(world)) add('time passes', passQuietTime);
   else if (world.left.delays > 0) add('time passes with work in flight', (copy) => passTime(spend(copy, 'delays')));
@@ -116,7 +119,7 @@ function monitorOf(world: SmallWorld, id: MonitorId): SmallMonitor {
   return found;
 }
 
-function spend(world: SmallWorld, what: Exclude<keyof FaultBudget, 'untilMs'>): SmallWorld {
+function spend(world: SmallWorld, what: 'crashes' | 'losses' | 'cuts' | 'delays'): SmallWorld {
   world.left = { ...world.left, [what]: world.left[what] - 1 };
   return world;
 }
