@@ -233,7 +233,7 @@ export class GroupBuilder {
   /** Undefined if the group's local server does not start closed. An earlier group may have guarded its port. */
   async #gateOf(config: MonitorConfig, group: GroupConfig): Promise<Gate | undefined> {
     await (this.#gateReady ??= this.#adoptPorts(config));
-    if (startsClosed(group)) return this.#gate;
+    if (group.hasWatchdog === true) return this.#gate;
     for (const server of group.servers) if (this.#gate.stateOf(server) !== null) await this.#gate.release(server);
     return undefined;
   }
@@ -243,7 +243,8 @@ export class GroupBuilder {
     if (isLoopback(this.#options.resolver.localAddress() ?? '')) return;
     const running = new Set(groups.map(({ name }) => name));
     const stalled = [...this.#options.members()].flatMap(([name, servers]) => (running.has(name) ? [] : servers));
-    const servers = [...groups.filter(startsClosed).flatMap((group) => group.servers), ...stalled.map(serverId)];
+    const own = groups.flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []));
+    const servers = [...own, ...stalled.map(serverId)];
     await this.#gate.retain(servers.filter((server) => splitAddress(server).host === address));
   }
 
@@ -263,10 +264,6 @@ export class GroupBuilder {
     this.#options.log.debug({ ...left }, 'port block');
     return preparing;
   }
-}
-
-function startsClosed({ hasWatchdog, lease }: GroupConfig): boolean {
-  return hasWatchdog === true && lease !== null;
 }
 
 type WithConfig = BuildGroupOptions & { readonly config: MonitorConfig };

@@ -262,7 +262,7 @@ export class LedGroup implements Group {
     if (found.length === 0) return result;
     const concerns = [...(result.concerns ?? []), ...found].slice(0, MAX_CONCERNS);
     if (ofWatchdogs.length === 0) return { ...result, concerns };
-    const needed = watchdogs.filter(({ isDevice }) => !isDevice);
+    const needed = watchdogs.filter(({ kind }) => kind !== 'device');
     const isLost = needed.length > 0 && needed.every((watchdog) => watchdog.isBroken());
     return { ...result, concerns, watchdog: isLost ? 'lost' : 'failing' };
   }

@@ -4,12 +4,10 @@ import type { ServerId, WatchdogCommand } from '../../../sentinel/index.js';
 import { deadlineOf, type Guard } from '../../engines/contract/guard.js';
 import type { Timers } from '../../platform/timers.js';
 import { done, failed, type FenceOutcome } from './method.js';
+import type { Enforcer } from './watchdog.js';
 
-export class GuardProgram {
-  /** A guard resets no host. */
-  readonly device = undefined;
-  /** Called when the guard has exited, and its deadline is no longer enforced. */
-  onLost: ((reason: string) => void) | null = null;
+export class GuardProgram implements Enforcer {
+  readonly kind = 'guard';
   readonly #guardOf: (server: ServerId) => Guard;
   readonly #timers: Timers;
 
@@ -19,11 +17,11 @@ export class GuardProgram {
   }
 
   /** Never rejects. Wait for one command before the next. */
-  async send(command: WatchdogCommand): Promise<FenceOutcome> {
+  async send(command: WatchdogCommand, onLost: (reason: string) => void): Promise<FenceOutcome> {
     // The deadline of a previous run stays in force, and a guard keeps no monitor out.
     if (command.kind === 'expire') return done('');
     const deadline = command.kind === 'renew' ? deadlineOf(command.untilMs, this.#timers) : null;
-    const failure = await this.#guardOf(command.server).arm(deadline, (reason) => this.onLost?.(reason));
+    const failure = await this.#guardOf(command.server).arm(deadline, onLost);
     return failure === null ? done('') : failed(failure);
   }
 }

@@ -33,14 +33,14 @@ export const ADMISSION_MS = 2000;
 const VERBS = { renew: 'renew', expire: 'admit', disarm: 'disarm' } as const;
 
 export class WatchdogProgram {
-  readonly device: string | undefined;
+  readonly kind: 'filter' | 'device';
   readonly #options: WatchdogProgramOptions;
   readonly #others: BatchQueue<WatchdogCommand>;
   readonly #renewals: BatchQueue<WatchdogCommand>;
 
   constructor(options: WatchdogProgramOptions) {
     const { open, openForRenewals, device } = options;
-    this.device = device;
+    this.kind = device === undefined ? 'filter' : 'device';
     this.#options = options;
     this.#others = this.#queueFor(open);
     this.#renewals = openForRenewals === undefined ? this.#others : this.#queueFor(openForRenewals);

@@ -5,13 +5,19 @@ import type { Concern, Safeguards, ServerId, WatchdogCommand } from '../../../se
 import { leadOf } from '../../engines/contract/guard.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import { GuardProgram } from './guard-program.js';
 import { failed, type FenceOutcome } from './method.js';
-import { ADMISSION_MS, REQUEST_MS, type WatchdogProgram } from './watchdog-program.js';
+import { ADMISSION_MS, REQUEST_MS } from './watchdog-program.js';
+
+/** What enforces the commands. */
+export interface Enforcer {
+  /** A device is optional, and does not replace the others. */
+  readonly kind: 'filter' | 'guard' | 'device';
+  /** Never rejects. `onLost` is called if the command ceases to be enforced before the next one. */
+  send(command: WatchdogCommand, onLost: (reason: string) => void): Promise<FenceOutcome>;
+}
 
 export interface WatchdogOptions {
-  /** A `WatchdogProgram` is shared by all groups. */
-  readonly program: WatchdogProgram | GuardProgram;
+  readonly program: Enforcer;
   readonly timers: Timers;
   readonly log: Log;
 }
@@ -21,6 +27,7 @@ const BROKEN_MS = 5000;
 
 /** The watchdog of one group's local server. Sends one request at a time; the latest command wins. */
 export class Watchdog {
+  readonly kind: Enforcer['kind'];
   readonly #options: WatchdogOptions;
   #wanted: WatchdogCommand | null = null;
   #sent: WatchdogCommand | null = null;
@@ -35,10 +42,11 @@ export class Watchdog {
   #failedSinceMs = 0;
   /** How long before `#expiresAtMs` a guard acts. */
   #leadMs = 0;
+  #hasEnded = false;
 
   constructor(options: WatchdogOptions) {
     this.#options = options;
-    if (options.program instanceof GuardProgram) options.program.onLost = (reason) => this.#onLost(reason);
+    this.kind = options.program.kind;
   }
 
   /** Called after each step of the core. Does nothing unless the command has changed or is due to be repeated. */
@@ -49,12 +57,8 @@ export class Watchdog {
 
   /** Sends the final command at shutdown. A device is always disarmed, because a clean stop must not reset the host. */
   end(command: WatchdogCommand | null): void {
-    if (this.#options.program instanceof GuardProgram) this.#options.program.onLost = null;
-    this.follow(
-      command === null || this.#options.program.device === undefined
-        ? command
-        : { kind: 'disarm', server: command.server },
-    );
+    this.#hasEnded = true;
+    this.follow(command !== null && this.kind === 'device' ? { kind: 'disarm', server: command.server } : command);
   }
 
   /** Resolves when all commands so far have been acknowledged or have timed out. Never rejects. */
@@ -73,11 +77,6 @@ export class Watchdog {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
   }
 
-  /** A device is optional, and does not replace the others. */
-  get isDevice(): boolean {
-    return this.#options.program.device !== undefined;
-  }
-
   /** Why this watchdog might not stop a server that is unfenced now; null if it would. */
   whyNotArmed(): string | null {
     const isArmed = this.#sent?.kind !== 'disarm' && this.#expiresAtMs < Number.POSITIVE_INFINITY;
@@ -93,37 +92,19 @@ export class Watchdog {
 
   /** Whether the kernel drops the traffic when the lease expires. False for a guard and for a device. */
   isFiltering(): boolean {
-    if (this.#options.program instanceof GuardProgram) return false;
-    const isArmed = this.#failure === null && this.#expiresAtMs < Number.POSITIVE_INFINITY;
-    return isArmed && this.#options.program.device === undefined;
-  }
-
-  isGuard(): boolean {
-    return this.#options.program instanceof GuardProgram;
+    return this.kind === 'filter' && this.#failure === null && this.#expiresAtMs < Number.POSITIVE_INFINITY;
   }
 
   /** Empty if the watchdog works. */
   concerns(server: ServerId): readonly Concern[] {
     if (this.#failure === null || this.#sent?.server !== server) return [];
-    if (this.#options.program instanceof GuardProgram) {
-      const text =
-        `The guard of ${server} does not work (${this.#failure}), so it cannot stop this server if its monitor dies. ` +
-        'See docs/concepts/watchdog.md#guard, or set watchdog: false for this group.';
-      return [{ word: null, text }];
-    }
-    const text =
-      this.#options.program.device === undefined
-        ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
-          'Fix nftables on that host, or set watchdog: false for this group.'
-        : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it cannot reset that host. ` +
-          'Load its driver (softdog if there is no hardware) or stop the program that is using it, then restart quorated there.';
-    return [{ word: null, text }];
+    return [{ word: null, text: FAILURE_TEXTS[this.kind](server, this.#failure) }];
   }
 
   /** A new guard knows no deadline, so the command is repeated at once. A request in flight fails by itself. */
   #onLost(reason: string): void {
     this.#expiresAtMs = Number.POSITIVE_INFINITY;
-    if (this.#sent === null || this.#sending !== null) return;
+    if (this.#hasEnded || this.#sent === null || this.#sending !== null) return;
     this.#record(this.#sent, failed(reason));
     this.#repeatAtMs = Number.NEGATIVE_INFINITY;
     this.follow(this.#wanted);
@@ -139,7 +120,7 @@ export class Watchdog {
     for (let command = this.#due(); command !== null; command = this.#due()) {
       this.#sent = command;
       const leftMs = untilOf(command) - this.#options.timers.nowMs();
-      this.#record(command, await this.#options.program.send(command));
+      this.#record(command, await this.#options.program.send(command, (reason) => this.#onLost(reason)));
       if (command.kind === 'renew') this.#leadMs = leadOf(leftMs);
     }
     this.#sending = null;
@@ -171,16 +152,28 @@ export class Watchdog {
 
 /** Why none of the watchdogs would stop a server that is unfenced now; null if one would, or the engine has its own. */
 export function whyUnguarded(watchdogs: readonly Watchdog[]): string | null {
-  const problems = watchdogs.filter(({ isDevice }) => !isDevice).map((watchdog) => watchdog.whyNotArmed());
+  const problems = watchdogs.filter(({ kind }) => kind !== 'device').map((watchdog) => watchdog.whyNotArmed());
   return problems.includes(null) ? null : (problems[0] ?? null);
 }
 
 /** What would stop the server if this monitor died now. */
 export function armedAmong(watchdogs: readonly Watchdog[]): Safeguards['watchdog'] {
   const armed = watchdogs.filter((each) => each.whyNotArmed() === null);
-  if (armed.some((each) => each.isGuard())) return 'guard';
+  if (armed.some((each) => each.kind === 'guard')) return 'guard';
   return armed.some((each) => each.isFiltering()) ? 'filter' : undefined;
 }
+
+const FAILURE_TEXTS: Readonly<Record<Enforcer['kind'], (server: ServerId, failure: string) => string>> = {
+  filter: (server, failure) =>
+    `The watchdog of ${server} does not work (${failure}), so nothing stops this server if its monitor dies. ` +
+    'Fix nftables on that host, or set watchdog: false for this group.',
+  guard: (server, failure) =>
+    `The guard of ${server} does not work (${failure}), so it cannot stop this server if its monitor dies. ` +
+    'See docs/concepts/watchdog.md#guard, or set watchdog: false for this group.',
+  device: (server, failure) =>
+    `The watchdog device on the host of ${server} does not work (${failure}), so it cannot reset that host. ` +
+    'Load its driver (softdog if there is no hardware) or stop the program that is using it, then restart quorated there.',
+};
 
 function untilOf(command: WatchdogCommand | null): number {
   return command?.kind === 'renew' ? command.untilMs : Number.POSITIVE_INFINITY;

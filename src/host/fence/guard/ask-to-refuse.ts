@@ -2,6 +2,7 @@
 
 import { connect, type Socket } from 'node:net';
 import type { Refusal } from '../../../engines/contract/guard.js';
+import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
 import { onEachLine } from '../../../platform/lines.js';
 import type { Timers } from '../../../platform/timers.js';
 
@@ -23,7 +24,7 @@ export async function askToRefuse(
     });
     socket.on('error', () => socket.destroy()).once('close', cancel);
     socket.once('close', () => resolve(false));
-    socket.write(commands.map(({ words }) => encode(words)).join(''));
+    socket.write(Buffer.concat(commands.map(({ words }) => encodeCommand(words))));
   }).catch(() => false);
 }
 
@@ -43,8 +44,4 @@ function open({ address, port, tls }: Refusal): Socket {
     rejectUnauthorized: tls.rejectUnauthorized,
     checkServerIdentity: (_, certificate) => checkServerIdentity(tls.name, certificate),
   });
-}
-
-function encode(words: readonly string[]): string {
-  return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`;
 }
