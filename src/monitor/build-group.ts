@@ -15,7 +15,7 @@ import { Gate } from '../host/fence/gate.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
-import { Watchdog } from '../host/fence/watchdog.js';
+import { Watchdog, type Enforcer } from '../host/fence/watchdog.js';
 import { STARTUP_REQUEST_MS, WatchdogProgram } from '../host/fence/watchdog-program.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
 import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
@@ -31,6 +31,7 @@ import { releaseServer } from './release-server.js';
 export interface GroupDependencies {
   readonly engine: Engine<EngineSettings>;
   readonly fencer: Fencer;
+  /** A guard is appended when a probe shows that the local server needs one. */
   readonly watchdogs: readonly Watchdog[];
   readonly powerFence: PowerFence | undefined;
   /** Null if diverged writes are not saved. */
@@ -101,13 +102,7 @@ export class GroupBuilder {
     await engine.start?.();
     const mover = await this.openMover(config, group);
     const programs = this.#programs;
-    const { hasWatchdog, watchdogDevice: device } = group;
-    if (hasWatchdog !== true) void this.#guards.disarm(engine, group.servers);
-    const watchdogs = [
-      ...(hasWatchdog === true && packetFilter !== null ? [packetFilter] : []),
-      ...(hasWatchdog === true ? this.#guards.programsOf(engine, packetFilter !== null) : []),
-      ...(device === undefined ? [] : [this.#deviceProgram(device)]),
-    ].map((program) => new Watchdog({ program, timers, log }));
+    const watchdogs = this.#watchdogsOf(group, engine, packetFilter);
     const powerFence =
       group.powerFence &&
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
@@ -216,6 +211,18 @@ export class GroupBuilder {
     };
     const { fs, log } = this.#options;
     return { address, directory: dirname(stateFile), fs, group, log, shared };
+  }
+
+  #watchdogsOf(group: GroupConfig, engine: Engine, packetFilter: WatchdogProgram | null): readonly Watchdog[] {
+    const { timers, log } = this.#options;
+    const watchdogs: Watchdog[] = [];
+    const add = (program: Enforcer): void => void watchdogs.push(new Watchdog({ program, timers, log }));
+    if (group.hasWatchdog === true) {
+      if (packetFilter !== null) add(packetFilter);
+      this.#guards.provide(engine, packetFilter !== null, add);
+    } else void this.#guards.disarm(engine, group.servers);
+    if (group.watchdogDevice !== undefined) add(this.#deviceProgram(group.watchdogDevice));
+    return watchdogs;
   }
 
   #deviceProgram(device: string): WatchdogProgram {

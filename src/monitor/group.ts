@@ -274,7 +274,6 @@ export class LedGroup implements Group {
     const safeguards = {
       watchdog: result.role === 'master' ? armedAmong(watchdogs) : undefined,
       startsClosed: fencer.startsClosed(server),
-      hasUnixSocket: result.hasUnixSocket,
       waitsFor: result.waitsFor,
       ...((powerFence?.concerns(server).length ?? 0) > 0 && { hasPowerFenceFailed: true as const }),
     };

@@ -55,13 +55,8 @@ function stopOf({ lease }: GroupSnapshot, { hasPowerFence }: GroupConfig, master
   if (lease.isDisarmed === true) return inForce('The master is replaced only when it is known to have stopped.');
   if (master.watchdog === undefined)
     return notInForce('The watchdog of the master is not armed.', 'For the cause: ts show server');
-  if (master.watchdog === 'guard') return inForce('A guard stops the master when its lease ends.');
-  return master.hasUnixSocket === true
-    ? unknown(
-        'The packet filter would not stop clients on the Unix socket of the master.',
-        'Disable that socket, unless no client writes through it.',
-      )
-    : inForce('The packet filter stops the master when its lease ends.');
+  const watchdog = master.watchdog === 'guard' ? 'A guard' : 'The packet filter';
+  return inForce(`${watchdog} stops the master when its lease ends.`);
 }
 
 /** In force if writes would continue, without an operator, after the loss of any one host. */

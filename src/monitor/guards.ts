@@ -16,7 +16,7 @@ export interface GuardsOptions extends Pick<Environment, 'timers' | 'guardSocket
   readonly file: () => MonitorConfig;
 }
 
-type GuardedEngine = Pick<Engine, 'guard' | 'refusalOf'>;
+type GuardedEngine = Pick<Engine, 'guard' | 'refusalOf' | 'onOtherListener'>;
 
 export class Guards {
   readonly #options: GuardsOptions;
@@ -31,13 +31,22 @@ export class Guards {
     this.#link = new GuardLink({ socket, isExternal: guardSocket !== undefined, timers });
   }
 
-  /** An agent runs anyway and also stops the clients of a Unix socket, so it is used beside the packet filter too. */
-  programsOf({ guard, refusalOf }: GuardedEngine, hasPacketFilter: boolean): readonly GuardProgram[] {
-    const { timers } = this.#options;
-    if (guard !== undefined) return [new GuardProgram(() => guard, timers)];
-    if (refusalOf === undefined || hasPacketFilter) return [];
+  /**
+   * Calls `add` at most once, as soon as the local server needs a guard: when a client could reach it past the packet
+   * filter. An agent runs anyway. `quorate-fence` costs a process, and a request for each renewal of each group.
+   */
+  provide(engine: GuardedEngine, hasPacketFilter: boolean, add: (program: GuardProgram) => void): void {
+    const [{ guard, refusalOf, onOtherListener }, { timers }] = [engine, this.#options];
+    if (guard !== undefined) return add(new GuardProgram(() => guard, timers));
+    if (refusalOf === undefined) return;
     const guardOf = (server: ServerId) => this.#link.guardOf(listenerOf(server, this.#self), () => refusalOf(server));
-    return [new GuardProgram(guardOf, timers)];
+    if (!hasPacketFilter) return add(new GuardProgram(guardOf, timers));
+    let isAdded = false;
+    onOtherListener?.((server) => {
+      if (isAdded || splitAddress(server).host !== this.#self.address) return;
+      isAdded = true;
+      add(new GuardProgram(guardOf, timers));
+    });
   }
 
   /** Ends a deadline that nothing will renew. Resolves with the reason if the guard may still be armed. */

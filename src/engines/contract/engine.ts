@@ -72,6 +72,8 @@ export interface Engine<Settings = never> extends WatchedEngine {
   readonly guard?: Guard | undefined;
   /** For an engine without such an agent: how `quorate-fence` makes the local server refuse writes. */
   readonly refusalOf?: (server: ServerId) => Refusal;
+  /** Names a server that also accepts clients on a Unix socket or a second port, before the probe that found that ends. */
+  readonly onOtherListener?: (listener: (server: ServerId) => void) => void;
   /** Applies changed shared settings. The credentials and the host's own keys never change in a running engine. */
   reconfigure?(settings: Settings): void;
   /** Called at startup, and whenever the group state or the settings change. */
@@ -200,6 +202,8 @@ export interface EngineServer extends WatchedServer {
   runJob?(job: Job, control: JobControl): Promise<JobResult>;
   /** Reports the server's PID on each new connection. Only for servers that consist of one process. */
   onProcess?(listener: (processId: number) => void): void;
+  /** Whether the probes have found a Unix socket or a second port. Only together with `onProcess`. */
+  hasOtherListener?(): boolean;
   /** The local server's processes, if the engine controls them itself. */
   readonly process?: ServerProcess;
   /** Waits once more for a program to stop its work. Only for engines that control no process. */
@@ -210,8 +214,10 @@ export interface EngineServer extends WatchedServer {
 
 /** The processes of a local server. They can be controlled while the server does not respond. */
 export interface ServerProcess {
-  /** What cannot be seen is `unknown` or null. */
-  inspect(timeoutMs: number): Promise<Omit<ProcessReport, 'isBlockable'> & { readonly hasUnixSocket: boolean | null }>;
+  /** What cannot be seen is `unknown` or null. `hasOtherListener`: a Unix socket or a second port. */
+  inspect(
+    timeoutMs: number,
+  ): Promise<Omit<ProcessReport, 'isBlockable'> & { readonly hasOtherListener: boolean | null }>;
   /**
    * `suspend` and `wake` send SIGSTOP and SIGCONT. `kill` fails while the server saves its data. `isForbidden`: no signal
    * was sent.

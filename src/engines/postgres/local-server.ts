@@ -65,7 +65,7 @@ export class LocalServer implements EngineServer {
       const hasAgent = this.#fault?.kind !== 'faulty' || this.#fault.fault !== 'no-agent';
       return Promise.resolve({
         activity: this.#isStopping ? 'shutting-down' : 'unknown',
-        hasUnixSocket: hasAgent,
+        hasOtherListener: hasAgent,
         isDurable: true,
         ...(this.#isSuspended && { isStopped: true }),
       });

@@ -50,6 +50,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
     log,
   };
   const processIds = new Map<ServerId, number>();
+  let onOtherListener: ((server: ServerId) => void) | undefined;
   return {
     attach: (server) => {
       const attached = createRedisServer({
@@ -58,6 +59,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         routes,
         limits,
         identities,
+        onOtherListener: () => onOtherListener?.(server),
         auth: options.auth,
         tls,
         renamed: options.renamed,
@@ -76,6 +78,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
     },
     refusalOf: (server) =>
       refusalOf(options, server, { limits: limits.of(server), processId: processIds.get(server) ?? 0 }),
+    onOtherListener: (listener) => void (onOtherListener = listener),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
     reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
     noteGroup: (group) => identities.noteGroup(group),

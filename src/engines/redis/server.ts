@@ -43,6 +43,7 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly routes: Routes;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
+  readonly onOtherListener: () => void;
   /** Absent unless a monitor leads the group. */
   readonly inspectInTurn?: Mutex | undefined;
   /** Absent unless the caller is a monitor. */
@@ -114,6 +115,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
+    hasOtherListener: () => access.route?.hasOtherListener === true,
     close: () => close(options, session, observers),
   };
 }
@@ -137,7 +139,14 @@ function accessTo(options: RedisServerOptions): AuditOptions {
     hasLeases,
     confirm: (sighting, address) => identities.confirm(server, sighting, address),
     onClosed: () => identities.noteClosed(server),
-    route: new Route({ server, routes, memberAt: (id) => identities.memberAt(id), isTls: tls !== null, timers }),
+    route: new Route({
+      server,
+      routes,
+      memberAt: (id) => identities.memberAt(id),
+      isTls: tls !== null,
+      timers,
+      onOtherListener: options.onOtherListener,
+    }),
   };
 }
 
@@ -164,16 +173,14 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
-      options.hasLeases === true ? peer.route?.readOtherPort(peer.link, peer.identity.runId) : null,
+      options.hasLeases === true ? peer.route?.readListeners(peer.link, peer.identity.runId) : null,
       probe(peer),
       limits.found?.note(server, peer.link),
     ]);
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
-    const report =
-      options.profiles.get(server)?.hasUnixSocket === true ? { ...result, hasUnixSocket: true as const } : result;
-    return isAudited ? withFindings(report) : report;
+    return isAudited ? withFindings(result) : result;
   };
 }
 

@@ -93,10 +93,12 @@ async function force(escalation: EscalationOptions, unfenced: Unfenced): Promise
   for (const method of methodsFor(escalation, unfenced)) {
     const fraction = method === 'block' && escalation.serverProcess === null ? 1 : FRACTIONS[method];
     const { result, detail } = await attempt(escalation, method, leftMs(fraction), false);
-    const isBypassed = method === 'block' && result === 'done' && (await inspection)?.hasUnixSocket === true;
+    const isBypassed = method === 'block' && result === 'done' && (await inspection)?.hasOtherListener === true;
     if (result === 'done' && method !== 'disconnect' && !isBypassed)
       return { isDone: true, position: null, ...MARKS[method] };
-    reasons.push(`${method}: ${isBypassed ? 'it does not stop the clients of a Unix socket' : detail}`);
+    reasons.push(
+      `${method}: ${isBypassed ? 'it does not stop the clients of a Unix socket or a second port' : detail}`,
+    );
   }
   return { isDone: false, reason: reasons.join('; ') };
 }

@@ -116,8 +116,8 @@ export function createFencer(options: FencerOptions): Fencer {
     inspect: async (server) => {
       const found = await fences.get(server)?.escalation.serverProcess?.inspect(INSPECT_MS);
       if (found === undefined) return null;
-      const { hasUnixSocket, ...report } = found;
-      return { ...report, isBlockable: options.hasPacketFilter && hasUnixSocket !== true };
+      const { hasOtherListener, ...report } = found;
+      return { ...report, isBlockable: options.hasPacketFilter && hasOtherListener !== true };
     },
     unfence: (server, timeoutMs, given) => {
       const found = fences.get(server);
@@ -208,7 +208,14 @@ function singleProcessOf(
     const command = ['systemctl', 'show', '--property=ActiveState', '--value', '--', unit];
     return (await runToEnd({ command, timeoutMs, timers, output: 'keep' })).output?.trim() === 'deactivating';
   };
-  const single = new SingleProcess(engineServer.server, { open: openProcesses, resolver, uptimeAfter, isStopping });
+  const hasOtherListener = (): boolean => engineServer.hasOtherListener?.() === true;
+  const single = new SingleProcess(engineServer.server, {
+    open: openProcesses,
+    resolver,
+    uptimeAfter,
+    isStopping,
+    hasOtherListener,
+  });
   engineServer.onProcess((processId) => single.learn(processId));
   return single;
 }
@@ -398,5 +405,5 @@ async function unfence(
 /** Whether the kernel would stop every client of the server if this monitor died now. */
 async function isCoveredByWatchdog({ watchdogs = [] }: FencerOptions, { serverProcess }: EscalationOptions) {
   if (!watchdogs.some((watchdog) => watchdog.isFiltering())) return false;
-  return (await serverProcess?.inspect(INSPECT_MS))?.hasUnixSocket === false;
+  return (await serverProcess?.inspect(INSPECT_MS))?.hasOtherListener === false;
 }

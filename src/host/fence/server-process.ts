@@ -12,6 +12,8 @@ export interface SingleProcessOptions extends Resolving {
   readonly open: () => LineCoprocess;
   /** A deadline for the program, in seconds since boot. */
   readonly uptimeAfter: (afterMs: number) => string;
+  /** As the server has last reported it. */
+  readonly hasOtherListener?: () => boolean;
   /** Whether systemd is stopping this unit. */
   readonly isStopping: (unit: string, timeoutMs: number) => Promise<boolean>;
 }
@@ -50,7 +52,8 @@ export class SingleProcess implements ServerProcess {
     const { result, detail } = await this.#ask('inspect', timeoutMs);
     const [state, socket, run, unit] = result === 'done' ? detail.split(' ') : [];
     if (socket !== undefined) this.#hasUnixSocket = socket === 'unix';
-    const known = { hasUnixSocket: this.#hasUnixSocket, isDurable: false, ...(run === 'stopped' && STOPPED) };
+    const hasOtherListener = this.#options.hasOtherListener?.() === true || this.#hasUnixSocket;
+    const known = { hasOtherListener, isDurable: false, ...(run === 'stopped' && STOPPED) };
     if (state === 'loading') return { ...known, activity: state };
     if (state !== 'saving') return { ...known, activity: state === 'working' ? 'slow-command' : 'unknown' };
     const isStopping = unit !== undefined && (await this.#options.isStopping(unit, timeoutMs));

@@ -156,11 +156,10 @@ export function whyUnguarded(watchdogs: readonly Watchdog[]): string | null {
   return problems.includes(null) ? null : (problems[0] ?? null);
 }
 
-/** What would stop the server if this monitor died now. */
+/** What would stop all clients of the server if this monitor died now. It has a guard if the packet filter would not. */
 export function armedAmong(watchdogs: readonly Watchdog[]): Safeguards['watchdog'] {
-  const armed = watchdogs.filter((each) => each.whyNotArmed() === null);
-  if (armed.some((each) => each.kind === 'guard')) return 'guard';
-  return armed.some((each) => each.isFiltering()) ? 'filter' : undefined;
+  const kind = watchdogs.some((each) => each.kind === 'guard') ? 'guard' : 'filter';
+  return watchdogs.some((each) => each.kind === kind && each.whyNotArmed() === null) ? kind : undefined;
 }
 
 const FAILURE_TEXTS: Readonly<Record<Enforcer['kind'], (server: ServerId, failure: string) => string>> = {

@@ -73,8 +73,8 @@ describe('the process of a server', () => {
 
   it('shows whether it listens on a Unix socket', async () => {
     const [plain, local] = [await startKnown(), await startKnown('unixsocket local.sock')];
-    expect(await plain.its.inspect(5000)).to.include({ hasUnixSocket: false });
-    expect(await local.its.inspect(5000)).to.include({ hasUnixSocket: true });
+    expect(await plain.its.inspect(5000)).to.include({ hasOtherListener: false });
+    expect(await local.its.inspect(5000)).to.include({ hasOtherListener: true });
   });
 
   it('is killed, even if it is stopped', async () => {

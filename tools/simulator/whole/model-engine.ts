@@ -125,7 +125,7 @@ function release(server: ModelServer, mayUnfence: boolean): ReleaseResult {
 
 function processOf(id: ServerId, { owner, servers }: Host): ServerProcess {
   return {
-    inspect: () => owner.call(1, () => ({ ...(servers.find(id)?.inspect() ?? NO_PROCESS), hasUnixSocket: false })),
+    inspect: () => owner.call(1, () => ({ ...(servers.find(id)?.inspect() ?? NO_PROCESS), hasOtherListener: false })),
     signal: (signal) =>
       owner.call(1, (): ActionResult => {
         const server = servers.find(id);

@@ -16,7 +16,6 @@ export interface Profile {
   readonly wouldEvict: boolean;
   /** The AUTH arguments that it uses for replication; null if it has none, or Quorate's own. */
   readonly login: readonly string[] | null;
-  readonly hasUnixSocket: boolean;
   /** The values of `COMPARED`. */
   readonly settings: readonly (string | null)[];
 }
@@ -39,11 +38,10 @@ const COMPARED = [
 /** Unreadable settings count as unset. Quorate's own login is omitted here, because a rotation may retire it later. */
 export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Profile> {
   const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
-  const [memory, user, password, socket, ...settings] = await Promise.all([
+  const [memory, user, password, ...settings] = await Promise.all([
     link.call('INFO', 'memory'),
     setting('masteruser'),
     setting('masterauth'),
-    setting('unixsocket'),
     ...COMPARED.map(setting),
   ]);
   const info = textOf(memory);
@@ -55,7 +53,6 @@ export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Pro
     (auth.passwords ?? [auth.password]).some((own) => own === password);
   return {
     limitBytes,
-    hasUnixSocket: socket !== null,
     settings,
     wouldEvict: isOver && findField(info, 'maxmemory_policy') !== 'noeviction',
     login: password === null || isOwn ? null : authArguments({ user, password }),

@@ -20,6 +20,8 @@ export interface RouteOptions {
   /** Whether the monitors use TLS. */
   readonly isTls: boolean;
   readonly timers: Timers;
+  /** Called when the server is seen to accept clients on a Unix socket or a second port. */
+  readonly onOtherListener: () => void;
 }
 
 /** An address that is not the master's own, through which a replica has received its stream. */
@@ -36,6 +38,8 @@ const PORT_FRESH_MS = 60_000;
 
 /** How one server replicates, and how it can be replicated from. */
 export class Route {
+  /** A Unix socket or a second port, which the packet filter does not cover. */
+  hasOtherListener = false;
   readonly #options: RouteOptions;
   #latest = { lineage: '', isMaster: false, atMs: Number.NEGATIVE_INFINITY };
   /** Its TLS port if the monitors use the plain one, and conversely. 0 if it has none. */
@@ -84,12 +88,17 @@ export class Route {
   }
 
   /** Call with every probe. */
-  async readOtherPort(link: RedisLink, instance: string): Promise<void> {
-    const [{ isTls, timers }, known] = [this.#options, this.#otherPort];
+  async readListeners(link: RedisLink, instance: string): Promise<void> {
+    const [{ isTls, timers, onOtherListener }, known] = [this.#options, this.#otherPort];
     if (known.instance === instance && timers.nowMs() - known.atMs < PORT_FRESH_MS) return;
-    const reply = await link.call('CONFIG', 'GET', isTls ? 'port' : 'tls-port');
+    const [reply, socket] = await Promise.all([
+      link.call('CONFIG', 'GET', isTls ? 'port' : 'tls-port'),
+      link.call('CONFIG', 'GET', 'unixsocket'),
+    ]);
     if (reply.kind === 'error' && !isForbidding(reply)) return;
     this.#otherPort = { port: parseWhole(settingOf(reply) ?? undefined) ?? 0, instance, atMs: timers.nowMs() };
+    this.hasOtherListener = this.otherPort !== 0 || (settingOf(socket) ?? '') !== '';
+    if (this.hasOtherListener) onOtherListener();
   }
 
   /** The port of the master that speaks the protocol with which this server replicates. */

@@ -19,7 +19,7 @@ interface Site {
   readonly suspend?: FenceOutcome;
   readonly lastResort?: LastResort;
   readonly hasPacketFilter?: boolean;
-  readonly hasUnixSocket?: boolean;
+  readonly hasOtherListener?: boolean;
   readonly keepsClients?: boolean;
   readonly mayAskAgain?: boolean;
 }
@@ -29,7 +29,7 @@ describe('the escalation', () => {
 
   const runEscalation = async (site: Site) => {
     const { fence, dismiss = OK, block, kill, suspend, lastResort = 'kill' } = site;
-    const { hasPacketFilter = true, hasUnixSocket = false, keepsClients = false, mayAskAgain = false } = site;
+    const { hasPacketFilter = true, hasOtherListener = false, keepsClients = false, mayAskAgain = false } = site;
     lines = [];
     const timers = createManualTimers();
     const reports: FenceAttempt[] = [];
@@ -43,7 +43,7 @@ describe('the escalation', () => {
     const escalation: EscalationOptions = {
       engineServer: engineServer as EngineServer,
       serverProcess: {
-        inspect: () => Promise.resolve({ activity: 'unknown', isDurable: false, hasUnixSocket }),
+        inspect: () => Promise.resolve({ activity: 'unknown', isDurable: false, hasOtherListener }),
         signal: async (signal) => {
           const { result, detail } = await outcome(signal === 'kill' ? kill : suspend);
           return result === 'done' ? OK : { isDone: false, reason: detail, isForbidden: result === 'skipped' };
@@ -113,7 +113,7 @@ describe('the escalation', () => {
     ],
     [
       'kills a hung server that listens on a Unix socket',
-      { fence: silent, hasUnixSocket: true, block: done('blocked'), kill: done('killed') },
+      { fence: silent, hasOtherListener: true, block: done('blocked'), kill: done('killed') },
       ['refuse failed', 'block done', 'kill done'],
     ],
     [
@@ -128,7 +128,7 @@ describe('the escalation', () => {
     ],
     [
       'fails if a block is not enough, and there is no last resort',
-      { fence: silent, lastResort: 'none', hasUnixSocket: true, block: done('blocked'), suspend: done('suspended') },
+      { fence: silent, lastResort: 'none', hasOtherListener: true, block: done('blocked'), suspend: done('suspended') },
       ['refuse failed', 'block done'],
       false,
     ],

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 
 import { serverId, type WatchdogCommand } from '../../../../sentinel/index.js';
-import { Watchdog } from '../../../../src/host/fence/watchdog.js';
+import { done, failed } from '../../../../src/host/fence/method.js';
+import { armedAmong, Watchdog } from '../../../../src/host/fence/watchdog.js';
 import { WatchdogProgram } from '../../../../src/host/fence/watchdog-program.js';
 import { openLineCoprocess, type ProgramAnswer } from '../../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../../src/platform/processes/launcher.js';
@@ -63,6 +64,20 @@ describe('the packet filter', () => {
       relied.push(watchdog.isFiltering());
     }
     expect(relied).to.deep.equal([false, true, false, true, false]);
+  });
+
+  it('is not reported as armed for a server that needs a guard, unless that is armed', async () => {
+    const { watchdog: filter, timers } = watchdogWith(answering('done'));
+    const outcomes = [failed('it has exited'), done('')];
+    const program = { kind: 'guard', send: async () => outcomes.shift() ?? expect.fail() } as const;
+    const guard = new Watchdog({ program, timers, log: listLog([]) });
+    await concernsAfter(filter, { kind: 'renew', server: REDIS, untilMs: 5000 });
+    const reported = [armedAmong([filter])];
+    for (const untilMs of [5000, 6000]) {
+      await concernsAfter(guard, { kind: 'renew', server: REDIS, untilMs });
+      reported.push(armedAmong([filter, guard]));
+    }
+    expect(reported).to.deep.equal(['filter', undefined, 'guard']);
   });
 
   it('is disarmed again, ever more rarely, after a renewal that a stalled program may yet execute', async () => {
