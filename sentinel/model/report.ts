@@ -89,11 +89,12 @@ export const MAX_CONCERNS = 16;
 
 /** What only a server's local monitor knows about the safeguards on its host. For display only. */
 export interface Safeguards {
-  /** What would stop a master if its monitor died now. The packet filter stops only TCP clients. Absent: nothing. */
+  /** What would stop a master if its monitor died now. Absent: nothing. */
   readonly watchdog?: 'filter' | 'guard' | undefined;
   /** Whether its next process starts closed. Absent if its port is not guarded. */
   readonly startsClosed?: boolean | undefined;
-  readonly hasUnixSocket?: true | undefined;
+  /** Its next process does not start closed, but its own configuration makes it refuse writes. */
+  readonly startsFenced?: true | undefined;
   /** As in the report. */
   readonly waitsFor?: number | undefined;
   /** This host may be unable to power off another. */
@@ -110,8 +111,6 @@ export interface ServerReport {
   readonly watchdog?: 'failing' | 'lost';
   /** Added by its local monitor. */
   readonly safeguards?: Safeguards;
-  /** It is known to accept clients on a Unix socket. */
-  readonly hasUnixSocket?: true;
   /** Its position in the lineage of writes; null if the engine cannot report it. */
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null if that cannot be told from outside. */
