@@ -271,9 +271,12 @@ export class LedGroup implements Group {
   #withSafeguards(server: ServerId, result: ProbeResult): ProbeResult {
     if (result.kind !== 'answered' || hostOf(server) !== hostOf(this.#state.config.self)) return result;
     const { watchdogs = [], powerFence, fencer } = this.#options;
+    const startsClosed = fencer.startsClosed(server);
+    const startsFenced = startsClosed !== true && this.#servers.get(server)?.startsFenced?.() === true;
     const safeguards = {
       watchdog: result.role === 'master' ? armedAmong(watchdogs) : undefined,
-      startsClosed: fencer.startsClosed(server),
+      startsClosed,
+      ...(startsFenced && { startsFenced }),
       waitsFor: result.waitsFor,
       ...((powerFence?.concerns(server).length ?? 0) > 0 && { hasPowerFenceFailed: true as const }),
     };

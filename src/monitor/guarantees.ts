@@ -41,10 +41,16 @@ function neverTwoMasters({ snapshot, config, isInPod }: GuaranteeEvidence, kind:
   if (!kind.hasData) return inForce('The master must stop by itself when its lease ends.');
   const stop = stopOf(snapshot, config, master);
   if (stop.is_in_force !== true || isInPod) return stop;
-  const isUnguarded = snapshot.servers.some((server) => safeguardsOf(server)?.startsClosed === false);
-  return master.startsClosed === true && !isUnguarded
-    ? stop
-    : unknown('A server that restarts is fenced only by its own configuration.', 'Check nftables: ts check config');
+  const open = snapshot.servers
+    .flatMap((server) => safeguardsOf(server) ?? [])
+    .filter((each) => each.startsClosed !== true);
+  if (open.length === 0) return stop;
+  return open.every((each) => each.startsFenced)
+    ? inForce(`${stop.reason} A server that restarts is fenced by its own configuration, and does not start closed.`)
+    : unknown(
+        'A server does not start closed, and its configuration is not known to fence it after a restart.',
+        'See docs/concepts/watchdog.md#without-a-packet-filter',
+      );
 }
 
 const WATCHDOG_ON = 'To switch it on: ts config set watchdog true';

@@ -168,6 +168,8 @@ export interface EngineServer extends WatchedServer {
   withholdFullSyncs?(timeoutMs: number): Promise<ActionResult>;
   /** Aborts work that blocks a fence, provided nothing is lost. Returns whether it aborted any. */
   interrupt?(timeoutMs: number): Promise<boolean>;
+  /** Whether the local server's files are known to make its next process refuse writes. */
+  startsFenced?(): boolean;
   /** Stops replication on a removed server, which stays fenced. Absent if the master would not count it anyway. */
   leave?(timeoutMs: number): Promise<ActionResult>;
   /** Disconnects the server's clients, including blocked ones; replicas stay. */

@@ -79,6 +79,7 @@ export class LocalServer implements EngineServer {
   #concerns: readonly Concern[] = [];
   #isStopping = false;
   #isSuspended = false;
+  #hasStandbySignal = false;
   /** Persistent, because connecting costs more than the request. */
   readonly #statusLink: AgentLink;
   #isPolling = false;
@@ -109,6 +110,7 @@ export class LocalServer implements EngineServer {
         this.#concerns = response.kind === 'status' ? response.concerns : [];
         this.#isStopping = response.kind === 'status' && response.isStopping === true;
         this.#isSuspended = response.kind === 'status' && response.isSuspended === true;
+        this.#hasStandbySignal = response.kind === 'status' && response.hasStandbySignal === true;
         if (this.#isUpdatePending) this.pollAgent();
       });
   }
@@ -136,6 +138,10 @@ export class LocalServer implements EngineServer {
     return result.isDone
       ? { ...result, warning: null }
       : { ...result, server: response.kind === 'timeout' ? 'silent' : 'answers' };
+  }
+
+  startsFenced(): boolean {
+    return this.#hasStandbySignal;
   }
 
   dismiss(timeoutMs: number): Promise<ActionResult> {

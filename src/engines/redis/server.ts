@@ -81,6 +81,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
     withholdFullSyncs: (timeoutMs) => act(timeoutMs, withholdFullSyncs),
+    startsFenced: () => observers.nextStart?.isFenced === true,
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { withholdsFullSyncs: true })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),

@@ -124,6 +124,7 @@ const view: z.ZodMiniType<View> = z.object({
     z.object({
       watchdog: z.optional(z.enum(['filter', 'guard'])),
       startsClosed: z.optional(z.boolean()),
+      startsFenced: z.optional(z.literal(true)),
       waitsFor: z.optional(count),
       hasPowerFenceFailed: z.optional(z.literal(true)),
     }),

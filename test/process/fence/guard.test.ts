@@ -160,6 +160,9 @@ describe('a Redis master on a host without a packet filter', () => {
     await waitFor('the exit of all guards', () => guardsAt(`${bed.dir}.*`).length === 0, LEASE_MS / 2);
   });
 
+  it('is shown as never one of two masters, because all servers start fenced', () =>
+    waitFor('the guarantee', async () => (await bed.run(2, 'status')).includes('in force: never two masters')));
+
   for (const [signal, mark] of [
     ['SIGKILL', ''],
     ['SIGSTOP', ' @long'],

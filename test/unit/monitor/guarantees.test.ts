@@ -18,10 +18,12 @@ interface Case {
   readonly isInPod?: boolean;
 }
 
-function judge({ keys, master, replica = {}, view, snapshot, loss, isInPod = false }: Case) {
+function judge({ keys, master, replica, view, snapshot, loss, isInPod = false }: Case) {
   const safeguards: Safeguards = { watchdog: 'filter', startsClosed: true, ...master };
   const own = view === null ? [] : [{ monitor: M(5), view: sampleView({ safeguards, ...view }) }];
-  const ofReplica = [{ monitor: M(6), view: sampleView({ role: 'replica', safeguards: replica }) }];
+  const ofReplica = [
+    { monitor: M(6), view: sampleView({ role: 'replica', safeguards: { startsClosed: true, ...replica } }) },
+  ];
   const servers = [
     sampleServer({ views: [...own, { monitor: M(6), view: sampleView({ safeguards }) }] }),
     sampleServer({ server: S(6), role: 'replica', views: ofReplica }),
@@ -65,8 +67,10 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ['a watchdog that is off', { keys: { watchdog: false }, snapshot: DISARMED, loss: FORCED }, 'no no yes'],
   ['a master with a guard', { master: { watchdog: 'guard' } }, 'yes yes yes'],
   ['a master without a gate', { master: { startsClosed: undefined } }, '? yes yes'],
+  ['the same with a fenced start', { master: { startsClosed: undefined, startsFenced: true } }, 'yes yes yes'],
   ['the same in a pod', { master: { startsClosed: undefined }, isInPod: true }, 'yes yes yes'],
   ['a replica that would start open', { replica: { startsClosed: false } }, '? yes yes'],
+  ['a replica without a gate', { replica: { startsClosed: undefined } }, '? yes yes'],
   ['a group without a successor', { loss: { kind: 'noSuccessor', replicas: [] } }, 'yes no yes'],
   [
     'a successor that would refuse writes',

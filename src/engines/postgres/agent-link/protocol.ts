@@ -101,6 +101,7 @@ export const responseSchema = z.discriminatedUnion('kind', [
     process: z.enum(['runs', 'restarts', 'none']),
     isStopping: z.optional(z.literal(true)),
     isSuspended: z.optional(z.literal(true)),
+    hasStandbySignal: z.optional(z.literal(true)),
     problem: z.nullable(problem),
     concerns: z.readonly(z.array(concern)),
   }),

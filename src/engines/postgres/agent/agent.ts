@@ -1,11 +1,12 @@
 // The agent for one group's local server: executes the monitor's commands, enforces its lease, and maintains it.
 
+import { existsSync } from 'node:fs';
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
 import { progressReporter, type JobResult } from '../../contract/jobs.js';
 import type { AgentStatus, AgentResponse, AgentCommand, Problem, AgentRequest } from '../agent-link/protocol.js';
-import { contentOf, readPidFile } from '../host/data-directory.js';
+import { contentOf, readPidFile, standbySignal } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
 import { sharedRulesOf } from '../host/hba.js';
@@ -326,9 +327,14 @@ export class Agent {
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,
     ];
-    const { postmaster } = this.#context;
+    const { site, postmaster } = this.#context;
+    const hasStandbySignal = existsSync(standbySignal(site));
     const [isStopping, isSuspended] = [postmaster.running()?.status === 'stopping', postmaster.isSuspended()];
-    const flags = { ...(isStopping && { isStopping }), ...(isSuspended && { isSuspended }) };
+    const flags = {
+      ...(isStopping && { isStopping }),
+      ...(isSuspended && { isSuspended }),
+      ...(hasStandbySignal && { hasStandbySignal }),
+    };
     return { kind: 'status', process, ...flags, problem: this.#problem(), concerns };
   }
 

@@ -45,6 +45,8 @@ export interface NextStartOptions {
 export class NextStart {
   /** The problems that two consecutive checks have found, and could not repair. */
   findings: readonly Finding[] = [];
+  /** Whether the last check has found the fence in the file. */
+  isFenced = false;
   readonly #options: NextStartOptions;
   #latest: readonly Finding[] = [];
   #process = { instance: '', file: '', dropsSavePoints: false };
@@ -79,11 +81,12 @@ export class NextStart {
     const { server, timers, isLed, log } = this.#options;
     const file = await this.#fileOf(link, instance);
     const reply = file === '' ? '' : await this.#ask('startup', file);
+    const values = settingsIn(reply);
+    this.isFenced = reply.startsWith('done') && missingFence(values).length === 0;
     if (!reply.startsWith('done')) {
       this.#dueAtMs = timers.nowMs() + INTERVAL_MS.unreadable;
       return [];
     }
-    const values = settingsIn(reply);
     const others = reply.split(' ').includes('missing') ? [missingInclude(file)] : [];
     // The role is read after the file. A later change of role rewrites the file, which cancels the repair.
     const role = values['replicaof'] === undefined ? null : await readRole(link);
@@ -155,10 +158,6 @@ function flawsOf(values: Settings, { role, isLed, dropsSavePoints }: Circumstanc
   const startsAsMaster = (isOld ? role : named) === NO_MASTER;
   const unless = (name: string, value: string | number, byDefault = '') =>
     (values[name] ?? byDefault) === String(value) ? [] : [`${name} ${value}`];
-  const fence = [
-    ...unless('min-replicas-to-write', FENCE_REPLICAS),
-    ...(values['min-replicas-max-lag'] === '0' ? [`min-replicas-max-lag ${LAG_SECONDS}`] : []),
-  ];
   const withholding = [
     ...unless('repl-diskless-sync', 'yes'),
     ...unless(DELAY, FOR_EVER),
@@ -167,10 +166,17 @@ function flawsOf(values: Settings, { role, isLed, dropsSavePoints }: Circumstanc
   const points = dropsSavePoints ? values['save']?.replaceAll(',', ' ') : undefined;
   return [
     { effect: `restart in an old role, as a replica of ${named}`, lines: isOld ? [`replicaof ${role}`] : [] },
-    { effect: 'restart unfenced', lines: isLed ? fence : [] },
+    { effect: 'restart unfenced', lines: isLed ? missingFence(values) : [] },
     { effect: 'overwrite its replicas after a restart', lines: isLed && startsAsMaster ? withholding : [] },
     { effect: 'forget save points', lines: isLed && points !== undefined ? ['save ""', `save ${points}`] : [] },
   ].filter(({ lines }) => lines.length > 0);
+}
+
+function missingFence(values: Settings): readonly string[] {
+  return [
+    ...(values['min-replicas-to-write'] === String(FENCE_REPLICAS) ? [] : [`min-replicas-to-write ${FENCE_REPLICAS}`]),
+    ...(values['min-replicas-max-lag'] === '0' ? [`min-replicas-max-lag ${LAG_SECONDS}`] : []),
+  ];
 }
 
 function unrepaired(file: string, flaws: readonly Flaw[]): Finding {
