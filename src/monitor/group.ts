@@ -8,7 +8,6 @@ import {
   isReadyForRestart,
   isReadyToStop,
   followsFormerGroup,
-  finalWatchdogCommand,
   hostOf,
   MAX_CONCERNS,
   previewOf,
@@ -87,8 +86,6 @@ export interface Group extends JobGroup {
 export interface Stop {
   /** The process is about to exit, and its successor will renew the lease. The virtual addresses stay until it ends. */
   readonly isRestart: boolean;
-  /** The cluster configuration no longer has the group. */
-  readonly isRemoval?: true;
 }
 
 /** Starts probing immediately; everything else is driven by input. */
@@ -196,8 +193,7 @@ export class LedGroup implements Group {
   async close(stop?: Stop): Promise<void> {
     const written = this.#core.stop();
     const { watchdogs = [] } = this.#options;
-    const command = (stop?.isRemoval === true ? finalWatchdogCommand : watchdogCommand)(this.#state);
-    for (const watchdog of watchdogs) watchdog.end(command);
+    for (const watchdog of watchdogs) watchdog.end(watchdogCommand(this.#state));
     this.#options.lostAndFound?.close();
     if (stop?.isRestart !== true || this.#mover?.hasWatchdog !== true) await this.#mover?.close();
     await written;

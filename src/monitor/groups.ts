@@ -120,16 +120,19 @@ export class Groups {
     const { config } = effective;
     const wanted = new Map(config.groups.map((each) => [each.name, wantedOf(each, effective, revision)]));
     const changes = new Map<string, SettingsChange>();
-    const stopping = new Map<string, Promise<void>>();
-    await mapInSlices(timers, this.#running, async ([name, running]) => {
+    const stopping = new Map<string, Running>();
+    await mapInSlices(timers, this.#running, ([name, running]) => {
       const { key } = running.started;
       // A group whose entry has become unusable continues with its previous settings.
       const isUnusable = effective.unusable.has(name) && key === groupKey(revision, name);
       if (isUnusable || this.#canKeep(running, wanted.get(name))) return;
       changes.set(key, { group: name, before: settingsOf(running), after: undefined });
-      stopping.set(name, this.#stop(running));
+      stopping.set(name, running);
     });
-    await Promise.all(stopping.values());
+    await this.#prepareRemoval([...stopping.values()]);
+    const stops: Promise<void>[] = [];
+    await mapInSlices(timers, stopping.values(), (running) => void stops.push(this.#stop(running)));
+    await Promise.all(stops);
     await mapInSlices(timers, this.#running, async ([name, running]) => {
       const next = wanted.get(name);
       if (stopping.has(name) || next === undefined) return;
@@ -189,9 +192,21 @@ export class Groups {
     return isSame || (!wanted.config.isWatched && (this.#options.recordOf(wanted.key)?.groupState ?? null) !== null);
   }
 
+  /**
+   * A removal begins with a pause, so the voters record that the masters go on without a watchdog, as when all monitors
+   * stop. This waits only while that makes progress. A watchdog that stays armed is disarmed by the release.
+   */
+  async #prepareRemoval(removed: readonly Running[]): Promise<void> {
+    const countUnready = (): number => removed.filter(({ group }) => group.prepareStop?.() === false).length;
+    for (let [before, unready] = [Number.POSITIVE_INFINITY, countUnready()]; unready > 0 && unready < before; ) {
+      before = unready;
+      await pollUntil(this.#options.timers, () => (unready = countUnready()) === 0, STOP_PREPARATION.voter);
+    }
+  }
+
   async #stop({ group, started: { key } }: Running): Promise<void> {
     this.#byKey.delete(key);
-    await group.close({ isRestart: false, isRemoval: true });
+    await group.close();
     this.#options.onStopped(key);
     this.#options.log.info({ group: key }, 'group stopped');
   }

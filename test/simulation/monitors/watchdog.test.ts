@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import type { SimulatedSite } from '../../../tools/simulator/whole/site.js';
 import { suggestedCommands } from '../../kit/suggested-commands.js';
@@ -69,6 +71,30 @@ describe('the watchdog of a master, on two hosts and an arbiter,', () => {
     await site.run(2, 'resume');
     await site.settle();
     expect(await failoverMs({ isCutOff: true })).to.be.below(1.5 * LEASE_MS);
+  });
+
+  it('is disarmed for the removal of its group only when a majority has stored that', async () => {
+    const { hosts, clock } = site.cluster;
+    // The journal also has the record of the group's formation.
+    const countRecords = ({ dataDir }: (typeof hosts)[number]): number =>
+      readdirSync(dataDir)
+        .filter((name) => name.startsWith('state'))
+        .flatMap((name) => readFileSync(join(dataDir, name), 'utf8').match(/isDisarmed/g) ?? []).length;
+    const isArmed = (): boolean => site.server(1).passesUntilMs < Number.POSITIVE_INFINITY;
+    await clock.sleep(2 * LEASE_MS);
+    const before = hosts.map(countRecords);
+    let stored = 0;
+    const watch = (): void => {
+      if (isArmed()) clock.after(0.25, watch);
+      else stored = hosts.filter((host, index) => countRecords(host) > (before[index] ?? 0)).length;
+    };
+    watch();
+    const refused = await site.refusedWritesDuring(site.server(1), async () => {
+      await site.run(2, 'remove', 'group', 'telemetry');
+      await clock.sleep(2 * LEASE_MS);
+    });
+    expect(refused).to.deep.equal([]);
+    expect(stored).to.be.at.least(2);
   });
 
   it('is switched off only with --force, and the master then outlasts its monitor', async () => {
