@@ -73,7 +73,7 @@ export { acknowledgementsOf } from './synchronous/acknowledgements.js';
 export { detachmentHere, isFenceConfirmed, type Detachment } from './synchronous/witnesses.js';
 export type { Exclusion } from './successor/selection.js';
 export type { Backoff } from './master/confirmation.js';
-export { finalWatchdogCommand, watchdogCommand } from './fencing/guard.js';
+export { watchdogCommand } from './fencing/guard.js';
 export { followsFormerGroup, requiredReplicas, waivedReplicas } from './fencing/replica-minimum.js';
 export type { WriteStop } from './fencing/write-stop.js';
 export { isBusy } from './consensus/admission.js';

@@ -28,7 +28,6 @@ import { isSpared, lastResortFor, shouldAbandon } from '../master/abandonment.js
 import { forgetSilence } from '../detection/detector.js';
 import { isComparisonDue } from '../data/lost-data.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { currentPause } from '../maintenance/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { isUnusable } from '../state/health.js';
 
@@ -92,17 +91,6 @@ export function awaitsToken(state: State): boolean {
 /** Null if this host has no server. The traffic stops before the promises of the voters end. */
 export function watchdogCommand(state: State): WatchdogCommand | null {
   return watchdogCommandOf(state, holdsLease(state));
-}
-
-/**
- * The command for a group that the cluster configuration no longer has. Its master goes on, if the pause that precedes
- * a removal still keeps the other monitors from replacing it.
- */
-export function finalWatchdogCommand(state: State): WatchdogCommand | null {
-  const command = watchdogCommand(state);
-  return command?.kind === 'renew' && currentPause(state) !== null
-    ? { kind: 'disarm', server: command.server }
-    : command;
 }
 
 interface Guarded {

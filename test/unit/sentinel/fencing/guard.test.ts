@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { healthOf } from '../../../../sentinel/state/servers.js';
 import { tick } from '../../../../sentinel/core.js';
-import { finalWatchdogCommand, watchdogCommand } from '../../../../sentinel/fencing/guard.js';
+import { watchdogCommand } from '../../../../sentinel/fencing/guard.js';
 import { holdsLease } from '../../../../sentinel/lease/lease.js';
 import { minReplicas } from '../../../../sentinel/members/members.js';
 import { E, Lab, M, S, at, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
@@ -344,16 +344,5 @@ describe('the watchdog of the local server', () => {
     expect(watchdogCommand(replica.state)).to.deep.equal({ kind: 'expire', server: S(6) });
     expect(watchdogCommand(replica.performed('fence', 6).state)).to.deep.equal({ kind: 'disarm', server: S(6) });
     expect(watchdogCommand(Lab.healthy({ self: 5 }).state)).to.deep.equal({ kind: 'expire', server });
-  });
-
-  it('stays armed when the group is removed, unless failovers are paused and the monitor has the lease', () => {
-    const lab = unfencedMaster();
-    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('renew');
-    const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
-    lab.learn(6, groupStateOf({ version: 2, pause }));
-    expect(watchdogCommand(lab.state)?.kind).to.equal('renew');
-    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('disarm');
-    lab.passWithoutVoters(800);
-    expect(finalWatchdogCommand(lab.state)?.kind).to.equal('expire');
   });
 });
