@@ -33,7 +33,7 @@ export type {
   VoteRefusal,
 } from './model/outcome.js';
 export { completed, forkOf, type Fork } from './model/position.js';
-export { majorityOf, type VoterCount } from './model/quorum.js';
+export { majorityOf, votesNeeded, type VoterCount } from './model/quorum.js';
 export { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 export { MAX_ANCESTORS, MAX_CONCERNS, healthyReport } from './model/report.js';
 export type {
