@@ -1,7 +1,7 @@
 // Predicts whether a change of the cluster configuration, or of a group's members, would stop writes or end a guarantee.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hostOf, majorityOf, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
+import { hostOf, votesNeeded, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { isServing } from '../api/group-status.js';
 import { GUARANTEE_TITLES, type Guarantee } from '../api/guarantee.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
@@ -91,12 +91,15 @@ function failoverRisk(before: Layout, after: Layout): string | false {
   return reason !== undefined && ending('always-a-master', reason);
 }
 
-/** Why the group could not continue after the loss of some host; null if it could. */
+/**
+ * Why the group could not continue after the loss of some host; null if it could. Unlike a forecast, it judges settings
+ * and members that the core does not have yet, and servers as if they were healthy.
+ */
 function whyNoFailover([snapshot, config]: Layout, counted: 'all' | 'healthy'): string | null {
   const { monitors, servers } = snapshot;
   const voters = monitors.filter(({ isLive, muted }) => counted === 'all' || (isLive && muted === null));
   const replicas = servers.filter((each) => each.role === 'replica' && (counted === 'all' || isServing(each)));
-  const votes = Math.max(majorityOf(monitors.length), config.quorum ?? 0);
+  const votes = votesNeeded(monitors.length, config.quorum ?? 0);
   if (voters.length <= votes)
     return `the loss of one more host would stop writes, because ${votes} of ${countText(monitors.length, 'monitor')} must vote`;
   const hasSuccessor = replicas.some(
