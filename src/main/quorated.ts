@@ -14,6 +14,7 @@ import { warmUp } from '../monitor/warm-up.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
 import { withoutArguments } from '../platform/logged-error.js';
 import { systemTimers } from '../platform/timers.js';
+import { activationSocketOf } from '../platform/processes/launcher.js';
 
 /** The service manager does not restart the monitor after these. */
 const NEEDS_OPERATOR = ['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE', 'E_STATE_LEVEL'];
@@ -48,7 +49,7 @@ async function serve(
     onFault: reportLogFailure,
   });
   onGroups(config.groups.length);
-  const guardSocket = process.env['QUORATE_FENCE_SOCKET'] || undefined;
+  const guardSocket = process.env['QUORATE_FENCE_SOCKET'] || (activationSocketOf('quorate-fence') ?? undefined);
   const environment = systemEnvironment({ log, lastLines, guardSocket, crash: () => process.exit(99) });
   const opening = openMonitor({ ...environment, file, allowsSimulatedFailures });
   const reload = ({ daemon }: Monitor) => daemon.reload() && setLevel(file.loaded.config.logLevel);

@@ -77,7 +77,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
 
   it('give their services no more privileges than the guide says', async () => {
     const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(11);
+    expect(units).to.have.length(12);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);

@@ -32,12 +32,14 @@ const SOCKETS = '/run/quorate-rights';
 /** Absolute, because services often have no PATH. Every Debian system includes Perl. */
 const PERL = '/usr/bin/perl';
 
-/** Root bypasses the sockets: it needs no extra privileges, and they may serve a different configuration. */
 export function launcherFor(name: ProgramName): Launcher {
-  const socket = socketOf(name);
-  const hasSocket = process.getuid?.() !== 0 && existsSync(socket);
   const interpreter = name === 'quorate-backup' ? process.execPath : PERL;
-  return { name, command: [interpreter, fileURLToPath(packageFile(`bin/${name}`))], socket: hasSocket ? socket : null };
+  return { name, command: [interpreter, fileURLToPath(packageFile(`bin/${name}`))], socket: activationSocketOf(name) };
+}
+
+/** Null without one. Root bypasses the sockets: it needs no extra privileges, and they may serve another configuration. */
+export function activationSocketOf(name: ProgramName | 'quorate-fence'): string | null {
+  return process.getuid?.() !== 0 && existsSync(socketOf(name)) ? socketOf(name) : null;
 }
 
 /** The file to which root has confined the privileged programs; null if they run with the monitor's own privileges. */
@@ -45,7 +47,7 @@ export function allowlistFile(): string | null {
   return launcherFor('quorate-block').socket === null ? null : `${SOCKETS}/allowed`;
 }
 
-export function socketOf(name: ProgramName): string {
+export function socketOf(name: ProgramName | 'quorate-fence'): string {
   return `${SOCKETS}/${name}`;
 }
 
