@@ -83,7 +83,8 @@ export async function readCapabilities(pid: number | 'self'): Promise<Capabiliti
   return capabilitiesIn(await readFile(`/proc/${pid}/status`, 'latin1').catch(() => ''));
 }
 
-function capabilitiesIn(status: string): Capabilities {
+/** The effective set in the text of /proc/PID/status. */
+export function capabilitiesIn(status: string): Capabilities {
   const mask = /^CapEff:\s*([0-9a-f]+)$/m.exec(status)?.[1];
   return mask === undefined ? null : BigInt(`0x${mask}`);
 }

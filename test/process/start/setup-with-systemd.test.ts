@@ -56,19 +56,20 @@ esac
     expect(output).to.include(`create ${DROP_IN}`);
   });
 
-  it('refuses a host on which nftables does not work, unless the watchdog is turned off @long', async () => {
+  it('plans a guard where nftables does not work, and refuses a host that can have neither @long', async () => {
     const { dir } = await freshRedis();
     const address = (verb: string) => runCommand('ip', ['address', verb, '10.99.0.1/32', 'dev', 'lo'], 5000);
     const setup = [join(ROOT, 'bin/ts'), 'setup', '--dry-run', '--address', '10.99.0.1'];
     const command = [...setup, '--server-config', join(dir, 'redis.conf')];
-    const unprivileged = ['setpriv', '--bounding-set=-net_admin', ...command];
+    const unprivileged = ['setpriv', '--bounding-set=-net_admin,-sys_ptrace', ...command];
     await address('add');
     try {
+      expect(await run('setpriv', '--bounding-set=-net_admin', ...command)).to.include('use a guard as the watchdog');
       expect(await run(...unprivileged))
-        .to.match(/no watchdog can be armed on this host: nft: .*not permitted/)
+        .to.match(/no watchdog can be armed on this host: nft: .*not permitted.*CAP_SYS_PTRACE/)
         .and.include('--without-watchdog');
       expect(await run(...unprivileged, '--without-watchdog')).to.include('this will:');
-      expect(await run(...command)).to.include('this will:');
+      expect(await run(...command)).to.include('this will:').and.not.include('use a guard');
     } finally {
       await address('delete');
     }

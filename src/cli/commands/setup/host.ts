@@ -11,7 +11,7 @@ import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
-import { whyNoPacketFilter } from '../../../host/preflight/packet-filter.js';
+import { whyNoGuard, whyNoPacketFilter } from '../../../host/preflight/watchdogs.js';
 import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
@@ -62,6 +62,7 @@ export class Host {
   readonly #dataDir: string;
   /** The files that `prepare` writes, by path. */
   readonly #planned = new Map<string, NewFile>();
+  #plannedFile: HostFile | null = null;
 
   /** @throws AppError E_CONFIG if the file is invalid, E_SETUP if an earlier cluster has left its state */
   constructor(io: Io, options: HostOptions) {
@@ -102,10 +103,7 @@ export class Host {
     return path;
   }
 
-  /**
-   * Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host.
-   * @throws AppError E_SETUP if a local server needs a watchdog that cannot be armed
-   */
+  /** Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host. */
   planConfig(text: ConfigText, authority: Authority): HostFile {
     const { config, data } = this.load(text.toString());
     for (const [index, { hasWatchdog }] of config.groups.entries())
@@ -117,9 +115,7 @@ export class Host {
     const isKept = typeof before === 'string' && admittedBy(authority, before).join() === members.join();
     text.set(['monitor', 'admission'], isKept ? before : admit(authority, members));
     this.plan(this.file, text.toString(), hasSecrets(data) ? 'monitor' : 'all');
-    const planned = this.load(text.toString());
-    if (isService(this.file)) requireWatchdog(planned.config);
-    return planned;
+    return (this.#plannedFile = this.load(text.toString()));
   }
 
   /** Plans the files of `monitor.tls`, and returns those keys. A certificate from an interrupted run is kept. */
@@ -152,14 +148,15 @@ export class Host {
 
   /**
    * Writes the planned files, in the order in which they were planned, and then prepares the servers.
-   * @throws AppError E_SETUP if the monitor could not store its state
+   * @throws AppError E_SETUP if the monitor could not store its state, or no watchdog could be armed for a server
    */
   prepare(servers: readonly Preparation[]): Preparation {
     requireRoom(resolve(this.#dataDir));
     // Redis reads a file in the directory.
     const files = [...directorySteps(this.directory, 0o751), ...[...this.#planned.values()].flatMap(writeSteps)];
-    const ofUnit = isService(this.file) ? [planProcessUnit(servers.flatMap(({ process }) => process ?? []))] : [];
-    const all = [...ofUnit, ...servers];
+    const config = isService(this.file) ? (this.#plannedFile ?? this.own)?.config : undefined;
+    const ofUnit = config === undefined ? [] : [planProcessUnit(servers.flatMap(({ process }) => process ?? []))];
+    const all = [...ofUnit, ...servers, ...(config === undefined ? [] : [planWatchdog(config, servers)])];
     return { steps: [...files, ...all.flatMap(({ steps }) => steps)], later: all.flatMap(({ later }) => later) };
   }
 
@@ -178,19 +175,29 @@ export class Host {
   }
 }
 
-/** A loopback cluster has no packet filter, because it cannot be partitioned. */
-function requireWatchdog({ address, groups }: MonitorConfig): void {
+/** A loopback cluster needs no check, because it cannot be partitioned. */
+function planWatchdog({ address, groups }: MonitorConfig, servers: readonly Preparation[]): Preparation {
   const isNeeded = groups.some((group) => group.hasWatchdog === true && localPortOf(group, address) !== null);
-  const reason = isNeeded && !isLoopback(address) ? whyNoPacketFilter() : null;
-  if (reason === null) return;
-  throw new AppError('E_SETUP', `no watchdog can be armed on this host: ${reason}`, {
+  const ofFilter = isNeeded && !isLoopback(address) ? whyNoPacketFilter() : null;
+  if (ofFilter === null) return { steps: [], later: [] };
+  const ofGuard = whyNoGuard(servers.flatMap(({ process }) => (process === undefined ? [] : [process])));
+  if (ofGuard === null)
+    return {
+      steps: [],
+      later: [
+        `use a guard as the watchdog, and start servers fenced but not closed (${ofFilter}); see ${WITHOUT_NFTABLES}`,
+      ],
+    };
+  throw new AppError('E_SETUP', `no watchdog can be armed on this host: ${ofFilter}, and ${ofGuard}`, {
     hint:
       'Nothing was changed. Without a watchdog, a failover after the loss of a host needs ts failover --force. ' +
       'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN. ' +
       'Or let this host only vote, with ts join --arbiter. ' +
-      'Or accept that for the whole group, with ts setup --without-watchdog: docs/start/install.md#hosts-without-nftables',
+      `Or accept that for the whole group, with ts setup --without-watchdog: ${WITHOUT_NFTABLES}`,
   });
 }
+
+const WITHOUT_NFTABLES = 'docs/start/install.md#hosts-without-nftables';
 
 /** For the state and the event history, and for what the monitor keeps free while it saves diverged writes. */
 const MIN_FREE_MB = 64;

@@ -1,8 +1,10 @@
-// Checks that the packet filter watchdog can be armed on this host, before anything is set up.
+// Checks which watchdogs can be armed on this host, before anything is set up.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import type { ServerProcess } from '../../engines/contract/setup.js';
 import { errorMessage } from '../../platform/errors.js';
+import { capabilitiesIn, missingIn } from './host-view.js';
 
 /** Where `quorate-block` looks. */
 const PROGRAMS = ['/usr/sbin/nft', '/sbin/nft', '/usr/local/sbin/nft', '/usr/bin/nft'];
@@ -21,4 +23,17 @@ export function whyNoPacketFilter(): string | null {
   const { status, stderr, error } = spawnSync(nft, ['--check', TRIAL], { encoding: 'utf8', timeout: TIMEOUT_MS });
   if (status === 0) return null;
   return `nft: ${error === undefined ? stderr.split('\n', 1)[0] || `exit status ${status}` : errorMessage(error)}`;
+}
+
+/**
+ * Null if `quorate-fence` could suspend these servers through the unit of `quorate-process`, which runs as one user and
+ * has no capability that root lacks. A server is null if its process cannot be seen. Needs root.
+ */
+export function whyNoGuard(servers: readonly (ServerProcess | null)[]): string | null {
+  if (servers.length === 0) return null;
+  if (servers.includes(null)) return 'a guard cannot suspend a server whose process it cannot see, as in a container';
+  const other = servers.find((server) => server?.uid !== servers[0]?.uid);
+  if (other) return `a guard cannot suspend ${other.title}, because the servers have different users`;
+  const missing = missingIn(capabilitiesIn(readFileSync('/proc/self/status', 'latin1')), ['CAP_SYS_PTRACE']);
+  return missing.length === 0 ? null : 'a guard cannot find the process of a server without CAP_SYS_PTRACE';
 }
