@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
@@ -62,6 +62,9 @@ describe('a PostgreSQL master on a host without a packet filter', () => {
     await pair.close();
   });
 
+  it('is shown as never one of two masters, because both servers would start as standbys', () =>
+    waitFor('the guarantee', async () => (await fleet.ts(3, 'status')).said.includes('in force: never two masters')));
+
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     it(`is fenced by the end of the lease after a ${signal} of its monitor, and keeps its process`, async () => {
       const pid = postmaster();
@@ -102,5 +105,34 @@ describe('a PostgreSQL master on a host without a packet filter', () => {
     for (const n of HOSTS) monitor(n).kill('SIGCONT');
     await monitor(1).restart();
     await fleet.shows(1, 'orders', /\.5 master \.5 \.6 ok/, WAIT_MS);
+  });
+
+  // The server never finishes its start, so this test comes last.
+  it('is not suspended while it is starting, when a new agent finds that the lease has ended', async () => {
+    const [host] = pair.hosts;
+    monitor(1).kill('SIGKILL');
+    await agent().stop(3000);
+    await host.run(['pg_ctl', 'stop', '-s', '-D', host.dataDir, '-m', 'immediate']);
+    appendFileSync(host.configFile, "restore_command = 'sleep 600'\n");
+    await host.run([
+      'pg_ctl',
+      'start',
+      '-sW',
+      '-D',
+      host.dataDir,
+      '-l',
+      host.logFile,
+      '-o',
+      `--config-file=${host.configFile}`,
+    ]);
+    await waitFor('its recovery', () => host.pids().length > 1);
+    // The agent now cannot tell that the server has started as a standby, so its fence fails.
+    writeFileSync(join(host.dataDir, 'standby.signal'), '\n');
+    const pid = postmaster();
+    await agent().restart();
+    const lastResort = new RegExp(`"pid":${agent().pid()},.*"method":"suspend".*not renewed`);
+    await waitFor('the last resort', () => lastResort.test(agent().logTail()), WAIT_MS);
+    expect([postmaster(), host.pids().filter(isSuspended)]).to.deep.equal([pid, []]);
+    host.signal('SIGKILL');
   });
 });
