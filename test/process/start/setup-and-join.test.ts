@@ -159,6 +159,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
   });
 
   it('is joined by two hosts at once, of which one was interrupted, and one keeps a copy of its data', async () => {
+    expect((await run(2, [...joining(), '--dry-run'])).output).to.include('min-replicas-to-write 1000000');
     await run(2, joining(), 'interrupt');
     const results = await Promise.all([run(2, joining()), run(3, [...joining(), '--replace-data'])]);
     for (const { code, output } of results) expect(code, output).to.equal(0);

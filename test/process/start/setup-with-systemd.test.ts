@@ -69,7 +69,9 @@ esac
         .to.match(/no watchdog can be armed on this host: nft: .*not permitted.*CAP_SYS_PTRACE/)
         .and.include('--without-watchdog');
       expect(await run(...unprivileged, '--without-watchdog')).to.include('this will:');
-      expect(await run(...command)).to.include('this will:').and.not.include('use a guard');
+      expect(await run(...command))
+        .to.include('this will:')
+        .and.not.include('use a guard');
     } finally {
       await address('delete');
     }

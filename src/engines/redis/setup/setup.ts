@@ -34,6 +34,7 @@ import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
 import { settingOf, textOf } from '../connection/reply.js';
+import { FENCE_REPLICAS } from '../limits/write-limits.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { administer, LoginRefused, type Call } from './admin.js';
 import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
@@ -140,7 +141,10 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
   return {
     steps: [
       ...(hasOtherData ? stepsAs(statSync(server.settings.get('dir') ?? ''), () => [snapshotStep(server)]) : []),
-      ...configureSteps(server, wanted, request),
+      ...configureSteps(server, wanted, request, (changes) => [
+        ...changes,
+        ...(keys === 0 && !isMember ? fenceOf(server) : []),
+      ]),
     ],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
     process: server.process,
@@ -164,7 +168,9 @@ async function requireSameTls({ conf, title }: Local, { group: { tls }, address 
 export async function planAdoption(conf: RedisConf, login: RedisAuth, directory: string): Promise<Preparation> {
   const { host: address } = conf.address;
   const server = await inspect({ conf, title: foundServer(conf).title }, [login], address);
-  const steps = configureSteps(server, login, { address, directory }, ({ name }) => name.startsWith('repl-'));
+  const steps = configureSteps(server, login, { address, directory }, (changes) =>
+    changes.filter(({ name }) => name.startsWith('repl-')),
+  );
   return { steps, later: [], process: server.process };
 }
 
@@ -192,6 +198,7 @@ const READ_SETTINGS = [
   'dbfilename',
   'dir',
   'masterauth',
+  'min-replicas-to-write',
   'protected-mode',
   'repl-backlog-ttl',
   'repl-diskless-sync',
@@ -241,12 +248,12 @@ function configureSteps(
   server: Inspected,
   wanted: RedisAuth,
   request: Pick<MasterRequest, 'address' | 'directory'>,
-  isWanted: (change: Change) => boolean = () => true,
+  adapt: (changes: readonly Change[]) => readonly Change[] = (changes) => changes,
 ): Step[] {
   const { file, includes } = server.conf;
   const managed = join(request.directory, MANAGED_NAME);
   const text = readFileSync(packageFile(`conf/${MANAGED_NAME}`), 'utf8');
-  const changes = changesFor(server, wanted, request.address).filter(isWanted);
+  const changes = adapt(changesFor(server, wanted, request.address));
   const edits = () => [
     ...(changes.length === 0 ? [] : [settingsStep(server, wanted, changes)]),
     ...(includes.includes(managed) ? [] : [includeStep(file, managed)]),
@@ -283,6 +290,17 @@ function changesFor(
     { name: 'requirepass', before: login.password ?? '', after: password },
     ...rules.flatMap(([name, isNeeded, after]) => (isNeeded ? { name, before: settings.get(name) ?? '', after } : [])),
   ].filter(({ before, after }) => before !== after);
+}
+
+/**
+ * Until it becomes a replica, an empty server would accept writes that are then discarded, and its monitor would have to
+ * suspend it if it were slow to confirm a fence. A limit of the operator's is left for the monitor to save.
+ */
+function fenceOf({ conf, settings }: Inspected): readonly Change[] {
+  const name = 'min-replicas-to-write';
+  // A member that repeats the command may be the master by now.
+  const isNew = !conf.includes.some((file) => file.endsWith(MANAGED_NAME));
+  return isNew && settings.get(name) === '0' ? [{ name, before: '0', after: String(FENCE_REPLICAS) }] : [];
 }
 
 function settingsStep(
