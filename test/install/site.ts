@@ -178,8 +178,8 @@ export class InstallSite {
   }
 
   /** The host of the master, as `ts show server` shows it. */
-  async shownMaster(asked = this.host('10.0.0.7')): Promise<DebianHost> {
-    const { output } = await asked.attempt('ts show server');
+  async shownMaster(asked = this.host('10.0.0.7'), group?: string): Promise<DebianHost> {
+    const { output } = await asked.attempt(`ts show server${group === undefined ? '' : ` --group ${group}`}`);
     return this.host(/^(\S+) +master /m.exec(output)?.[1] ?? output);
   }
 
@@ -197,7 +197,7 @@ export class InstallSite {
   /** Starts a client that finds the master through the monitors at these addresses, and waits for its first write. */
   async startWriter(addresses: readonly string[], password: string): Promise<Writer> {
     const key = `client-${++this.#clients}`;
-    const logFile = join(this.#life.dir, `${key}.writes`);
+    const logFile = this.logFileOf(key);
     const monitors = addresses.map((address) => ({ address, port: 26_379 }));
     const plan: ClientPlan = {
       key,
@@ -212,6 +212,11 @@ export class InstallSite {
     const writes = () => readHistory(key, readFileSync(logFile, 'utf8'));
     await waitFor('a first write', () => writes().some(({ outcome }) => outcome === 'acknowledged'));
     return { key, writes, stop: () => client.stop(2000) };
+  }
+
+  /** Where the client with this key records its writes. */
+  logFileOf(key: string): string {
+    return join(this.#life.dir, `${key}.writes`);
   }
 
   /** Starts a script of test/kit/lab on the clients' host. */

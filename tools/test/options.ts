@@ -40,7 +40,7 @@ export const COMMAND_OF: Readonly<Record<Stage, string>> = {
 };
 
 /** With one of these, a suite tests other programs, seeds or data than usual. */
-const VARIABLES = ['ONLY', 'QUORATE_DEB', 'POSTGRES_BIN', 'MONGOD_BIN', 'CORE_RUNS', 'FRESH_SEED', 'DATA_GB'];
+const VARIABLES = ['ONLY', 'QUORATE_DEB', 'POSTGRES_BIN', 'MONGOD_BIN', 'RUNS', 'CORE_RUNS', 'FRESH_SEED', 'DATA_GB'];
 
 /** Throws a `CommanderError` after it has written the help or a usage error. */
 export function readOptions(args: readonly string[], { env, history, write }: Surroundings): TestOptions {

@@ -189,7 +189,10 @@ export const SUITES: readonly Suite[] = [
     summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
     stage: 'all',
     ...WITH_HOSTS,
-    work: long('online', 'test/install/{closed.long,guard.long,install.long,life-cycle.test,migrate-from-sentinel.long}.ts'),
+    work: long(
+      'online',
+      'test/install/{closed.long,guard.long,install.long,life-cycle.test,migrate-from-sentinel.long,two-masters.long}.ts',
+    ),
   },
   {
     name: 'guides',
