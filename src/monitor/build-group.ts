@@ -246,8 +246,9 @@ export class GroupBuilder {
   }
 
   /** A group that cannot run here, or is not released yet, keeps its port guarded: its master may have been replaced. */
-  async #adoptPorts({ address, groups }: MonitorConfig): Promise<void> {
-    if (isLoopback(this.#options.resolver.localAddress() ?? '')) return;
+  async #adoptPorts({ address, groups, kubernetes }: MonitorConfig): Promise<void> {
+    // The chart starts every server fenced, and a container's default seccomp profile keeps the gate from opening one.
+    if (kubernetes !== undefined || isLoopback(this.#options.resolver.localAddress() ?? '')) return;
     const running = new Set(groups.map(({ name }) => name));
     const stalled = [...this.#options.members()].flatMap(([name, servers]) => (running.has(name) ? [] : servers));
     const own = groups.flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []));

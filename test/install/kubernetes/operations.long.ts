@@ -228,9 +228,17 @@ describe('operating the chart', function () {
   });
 
   describe('with the watchdog', () => {
-    it('stops a master that is cut off while its monitor hangs', async () => {
+    before(async () => {
       await run('kubectl label namespace default pod-security.kubernetes.io/enforce=privileged --overwrite');
       release = await Release.install(cluster(), 'cache', { 'monitor.watchdog': true });
+    });
+
+    it('arms the packet filter, and does not try to start its servers closed', async () => {
+      await cluster().until("kubectl exec cache-0 -- ts status --json | grep 'The packet filter stops the master'");
+      expect(await release.ts('show server')).not.to.include('closed');
+    });
+
+    it('stops a master that is cut off while its monitor hangs', async () => {
       await survive(release, async (set, traffic) => {
         const monitor = await processOf(set, traffic.master, MONITOR);
         await run(`kill -STOP ${monitor}`);
