@@ -64,6 +64,14 @@ describe('the chart with its default values, under faults', function () {
     });
   });
 
+  it("has an armed guard again after the end of the guard's container", async () => {
+    await survive(release, async (set, { master }) => {
+      await run(`kill -KILL ${await processOf(set, master, GUARD)}`);
+      await cluster().until(`kubectl logs ${master.name} --container guard --previous`);
+    });
+    await cluster().until("kubectl exec cache-0 -- ts status --json | grep 'A guard stops the master'");
+  });
+
   it('fences a master that is cut off, and saves the writes that only it has', async () => {
     const [volume, sinceUnixMs] = [await release.volumeOf(await release.settle()), Date.now()];
     const { lost } = await survive(release, FAULTS.cut);
