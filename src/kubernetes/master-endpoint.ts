@@ -25,6 +25,11 @@ const PERIOD_MS = { min: 50, max: 2000 };
  * needs some milliseconds, a second if it has just run, and longer in a large cluster.
  */
 const DISCONNECT_AFTER_MS = [200, 1200, 10_000];
+/**
+ * The Service may have moved while this monitor was down. A new pod cannot tell itself from that case, and has readers
+ * by the time of the last disconnection.
+ */
+const DISCONNECT_AFTER_START_MS = DISCONNECT_AFTER_MS.slice(0, -1);
 /** A pod that is stopping has no readers to spare, so its late clients need not wait that long. */
 const DISCONNECT_EVERY_MS = 150;
 
@@ -111,7 +116,8 @@ export class MasterEndpoint {
     const { api, settings, timers, isStopping } = this.#options;
     const own = slice?.endpoints?.find(({ targetRef }) => targetRef?.name === hostOf(group.self));
     if (slice === null || own === undefined) {
-      if (this.#route === 'here') this.#disconnectsAtMs = DISCONNECT_AFTER_MS.map((ms) => timers.nowMs() + ms);
+      const delaysMs = this.#route === 'here' ? DISCONNECT_AFTER_MS : DISCONNECT_AFTER_START_MS;
+      if (this.#route !== 'elsewhere') this.#disconnectsAtMs = delaysMs.map((ms) => timers.nowMs() + ms);
       this.#route = 'elsewhere';
       return 0;
     }
@@ -126,10 +132,12 @@ export class MasterEndpoint {
     const { timers, snapshot, disconnectClients, isStopping } = this.#options;
     const [atMs = Number.POSITIVE_INFINITY, ...later] = this.#disconnectsAtMs;
     if (timers.nowMs() < atMs) return Math.min(PERIOD_MS.max, atMs - timers.nowMs());
-    this.#disconnectsAtMs = isStopping() ? [timers.nowMs() + DISCONNECT_EVERY_MS] : later;
     const group = snapshot();
     const local = findLocalServer(group)?.server;
-    if (group.phase === 'stable' && local?.role === 'replica') await disconnectClients(local.server, PERIOD_MS.max);
+    // A monitor that has just started may not know of the successor yet.
+    if (group.phase !== 'stable' || local?.role !== 'replica') return DISCONNECT_EVERY_MS;
+    this.#disconnectsAtMs = isStopping() ? [timers.nowMs() + DISCONNECT_EVERY_MS] : later;
+    await disconnectClients(local.server, PERIOD_MS.max);
     return 0;
   }
 }

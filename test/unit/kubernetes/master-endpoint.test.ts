@@ -109,6 +109,21 @@ describe("the master's EndpointSlice", () => {
     expect(await run()).to.equal(3);
   });
 
+  it('leaves no client with a former master whose monitor was down when it moved', async () => {
+    const world = new World();
+    await world.elect(0).step();
+    await world.elect(1).step();
+    const restarted = world.pod(0);
+    const run = async () => {
+      for (let step = 0; step < 30; step++) world.timers.advance(await restarted.step());
+      return world.disconnects;
+    };
+    world.phase = 'switchover';
+    expect(await run()).to.equal(0);
+    world.phase = 'stable';
+    expect(await run()).to.equal(2);
+  });
+
   it('leaves no client with a former master that is stopping, however late kube-proxy is', async () => {
     const world = new World();
     const former = world.elect(0);
