@@ -24,6 +24,7 @@ import {
   heartbeatOf,
   soleVoterStep,
 } from '../members/members.js';
+import { activityOf } from '../detection/activity.js';
 import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
 import {
   agreementMs,
@@ -51,6 +52,7 @@ import {
   soleMaster,
   successors,
   isNearHighWaterMark,
+  peerHighWaterMarks,
 } from '../successor/successor.js';
 import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
 import { isUnusable, canReport } from '../state/health.js';
@@ -251,9 +253,14 @@ function canHelp(state: State, cause: Cause): boolean {
   return isSeenPromoted(state, groupState.target) || leasableMaster(state) !== null;
 }
 
-/** Whether the server is close to the high-water marks of enough voters. If not, an elected leader would skip it. */
+/**
+ * Whether the server is close to the high-water marks of enough voters. If not, an elected leader would skip it. One
+ * mark is enough to have a suspended master woken, and campaigns for its successor would keep its monitor from leading.
+ */
 function isAcceptable(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
+  const isSuspended = master !== undefined && activityOf(state, master) === 'suspended';
+  if (isSuspended && !peerHighWaterMarks(state).every((mark) => isNearHighWaterMark(state, server, mark))) return false;
   const witness = soleObserver(state);
   return isEnough(state, (voter) => {
     const beat = state.peers.get(voter)?.heartbeat;

@@ -60,6 +60,19 @@ describe('an election that cannot succeed', () => {
     });
   }
 
+  it('is not started against the monitor of a suspended master that knows that every replica lacks too many writes', () => {
+    const campaigns = (highWaterMark: Heartbeat['highWaterMark']): boolean => {
+      const lab = Lab.healthy({ self: 6 });
+      const views = [viewOf(S(5), { isDown: true, evidence: 'silent', activity: 'suspended' })];
+      for (let n = 0; n < 80; n++) {
+        lab.meet({ views, highWaterMark, heldMs: null }, { views: MASTER_DOWN });
+        lab.see(5, { kind: 'silent' }).seeReplicas().pass(50);
+      }
+      return lab.sent('voteRequest').length > 0;
+    };
+    expect([campaigns(null), campaigns(at(9000))]).to.deep.equal([true, false]);
+  });
+
   it('is not expected of a voter whose high-water mark is from a lineage that the group has left', () => {
     expect(withVoter(alone(), { highWaterMark: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
   });
