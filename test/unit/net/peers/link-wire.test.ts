@@ -69,7 +69,9 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('close the link of a peer that does not read', async () => {
-    const { acceptor, rawPeer } = await linked();
+    // Time stands still, or a slow machine would close the link for its silence first.
+    const acceptor = await start({ timers: createManualTimers() });
+    const rawPeer = await shakeHands(acceptor);
     rawPeer.socket.pause();
     const change = { kind: 'failover', acceptLossBytes: 0 } as const;
     const message: Message = { kind: 'request', id: 'x'.repeat(4000), change };
