@@ -11,6 +11,7 @@ import {
   inRollback,
   inBootstrap,
   reportMasterDown,
+  stored,
   vote,
 } from '../../../kit/worlds/leadership-lab.js';
 import { Lab, S, at, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
@@ -28,9 +29,10 @@ export const DRIVERS: Readonly<Record<string, () => Lab>> = {
   'looking on requested': () => after(despairing(), (lab) => lab.ask({ kind: 'failover', acceptLossBytes: 20_000 })),
   'idle on requested': () => inSwitchover('campaigning'),
   'leading on requested': () =>
-    after(inSwitchover('leading'), (lab) =>
-      lab.hear(6, { kind: 'request', id: 'x', change: { kind: 'order', order: [S(6), S(7), S(5)] } }).answerProbes(),
-    ),
+    after(afterFounding(false).grantLease().performed('unfence', 5), (lab) => {
+      stored(lab);
+      lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] }).answerProbes();
+    }),
   'campaigning on elected': () => inSwitchover('recording'),
   'campaigning on resendDue': () => after(inSwitchover('campaigning'), (lab) => delayVotes(lab)),
   'campaigning on notElected': () => after(inSwitchover('campaigning'), (lab) => vote(lab, false)),
