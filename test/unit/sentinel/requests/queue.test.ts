@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { previewOf, type Change, type Outcome } from '../../../../sentinel/index.js';
 import { agreedMaster, isHealthy } from '../../../../tools/simulator/model/group-health.js';
 import { World, type WorldOptions } from '../../../../tools/simulator/world/world.js';
-import { M, S } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const remove = (n: number): Change => ({ kind: 'remove', monitor: M(n), server: S(n) });
@@ -74,6 +74,13 @@ describe('a request in the queue', () => {
       world.run(8000);
       expect([answers.get('late'), agreedMaster(world)]).to.deep.equal(['failoverUnderway', S(6)]);
     });
+
+  it('is refused if another monitor has changed the members while it waited for the voters', () => {
+    const lab = Lab.healthy({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
+    lab.askOrder(5, 7, 6);
+    lab.learn(6, groupStateOf({ epoch: E(2), version: 9, order: [5, 6, 7, 8].map(S) })).pass(10);
+    expect(lab.wanted('answer').map(({ outcome }) => outcome.kind)).to.deep.equal(['otherChangeFinished']);
+  });
 
   it('is refused at once by a monitor whose server is no longer the master', () => {
     const { world } = healthy();
