@@ -58,6 +58,6 @@ export const WIPE = `
   systemctl disable --quiet quorated 2> /dev/null || true
   systemctl reset-failed
   nft flush ruleset
-  rm -rf /etc/redis /etc/quorate/* /var/lib/quorate/* /var/lib/redis/* /var/log/redis/*
+  rm -rf /etc/redis /etc/quorate/* /var/lib/quorate/* /var/lib/quorate-gate/* /var/lib/redis/* /var/log/redis/*
   cp -a stock-redis /etc/redis
   systemctl start redis-server`;
