@@ -235,9 +235,11 @@ describe('three stock Debian hosts, installed as the guides say', () => {
 
   // Whether the monitor is back before the address expires depends on the speed of the machine.
   it('do not let a monitor give up its virtual address in an upgrade', async () => {
-    const log = await (await site.master()).run(`journalctl --lines=1 --cursor-file=cursor > /dev/null
-      dpkg --install quorate_*.deb > /dev/null; journalctl --cursor-file=cursor -u quorated -o cat`);
-    expect(log).to.include('"event":"address-acquired"').and.include('"signal":"SIGUSR2"');
+    const master = await site.master();
+    await master.run('journalctl --lines=1 --cursor-file=cursor > /dev/null; dpkg --install quorate_*.deb');
+    const log = (): Promise<string> => master.run('journalctl --after-cursor "$(cat cursor)" -u quorated -o cat');
+    await waitFor('the new monitor to claim the address', async () => (await log()).includes('"address-acquired"'));
+    expect(await log()).to.include('"signal":"SIGUSR2"');
   });
 
   it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {

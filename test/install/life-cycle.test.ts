@@ -60,10 +60,17 @@ for (const engine of ENGINES) {
       await Promise.all([writer(), task().finally(() => (state.isDone = true))]);
       expect(acknowledged.length).to.be.above(0);
       for (const each of site.hosts) {
-        const stored = async () => (await each.run(engine.read)).split('\n');
-        await waitFor(`all writes on ${each.address}`, () =>
-          stored().then((all) => acknowledged.every((n) => all.includes(n))),
-        );
+        const hasAll = async (): Promise<boolean> => {
+          const stored = (await each.run(engine.read)).split('\n');
+          expect(
+            acknowledged.filter((n) => !stored.includes(n)),
+            'the missing writes',
+          ).to.deep.equal([]);
+          return true;
+        };
+        await waitFor(`all writes on ${each.address}`, hasAll).catch(async (cause: unknown) => {
+          throw new Error((await each.attempt('ts status; ts why; ts history')).output, { cause });
+        });
       }
     }
 
