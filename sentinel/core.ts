@@ -1,70 +1,60 @@
 // The core's entry points. A deterministic state machine for one monitor and one group: inputs in, effects out.
 
-import { healthOf } from './state/servers.js';
-import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './requests/queue.js';
-import { isMember, votersOf, createKernel, kernel } from './kernel/index.js';
-import {
-  extendClaim,
-  onVirtualAddressMoved,
-  reconcileVirtualAddress,
-  onVirtualAddressWarning,
-  onVirtualAddressIncident,
-} from './fencing/virtual-address.js';
-import { correctServers } from './repair/reconcile.js';
 import type { CoreConfig } from './model/config.js';
-import { drive, endAction } from './leader/drive.js';
 import type { Effect } from './model/effect.js';
-import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
-import { noteProgress } from './consensus/admission.js';
-import { evaluateTenure } from './master/tenure.js';
-import { fire } from './leader/transitions.js';
-import {
-  delegateActions,
-  expireActions,
-  onActionRequest,
-  onActionResult,
-  onActionRefused,
-  onPerformedFor,
-} from './leader/remote-actions.js';
 import type { MonitorId } from './model/ids.js';
-import { onGuarded, reconcileGuard } from './fencing/guard.js';
-import { maybeAnnounceMaster, reportLastingEvents } from './show/announcements.js';
-import { canShareStep, type Input } from './model/input.js';
-import { checkInvariants } from './invariant.js';
-import { snapshot, type GroupSnapshot } from './show/snapshot.js';
-import { mayBeRenewed, onLeased } from './lease/lease.js';
-import { onRestarting } from './lease/lease-length.js';
-import { noteSpentGroupStates } from './lease/token.js';
-import { onContacted, reconcileConnections, admit, onLinked, onUnlinked } from './links/connections.js';
-import { isUnsupported } from './members/feature-level.js';
-import { enrol, maybeHurry } from './links/liveness.js';
+import { canShareStep, type Input, type InputOf } from './model/input.js';
+import type { Message } from './model/message.js';
+import { createKernel, isMember, kernel } from './kernel/index.js';
 import { createLiveness } from './state/liveness.js';
+import { emitEvent, PolicyState, type Start, type State } from './state/state.js';
+import { maybeSavePause } from './maintenance/restrictions.js';
+import { isUnsupported } from './members/feature-level.js';
+import { admit, onContacted, onLinked, onUnlinked, reconcileConnections } from './links/connections.js';
+import { enrol, maybeHurry } from './links/liveness.js';
+import { mayBeRenewed, onRestarting } from './lease/lease.js';
+import { noteSpentGroupStates } from './lease/token.js';
+import { onInspected } from './detection/activity.js';
+import { evaluateMaster } from './detection/verdict.js';
+import { evaluateTenure } from './master/tenure.js';
+import { evaluateServers, onConnectionLost, onProbeResult, probeDue } from './probes/probe.js';
+import { onGuarded, reconcileGuard } from './fencing/guard.js';
+import { extendClaim, onVirtualAddressInput, reconcileVirtualAddress } from './fencing/virtual-address.js';
+import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
+import { correctServers } from './repair/reconcile.js';
+import { noteProgress } from './consensus/admission.js';
+import { answerDeferredVotes, onVote, onVoteRequest } from './consensus/election.js';
+import { isImpossible } from './consensus/epoch-check.js';
+import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import {
   followLinks,
-  reviewRenewals,
   isHeartbeatDue,
   onHeartbeat,
   onNonMemberHeartbeat,
+  reviewRenewals,
   sendHeartbeat,
 } from './consensus/heartbeat.js';
+import { maybeRecoverState, maybeRetryPersist, onPersisted, onPersistFailed } from './consensus/persistence.js';
+import { maybeAnnounceMaster, reportLastingEvents } from './show/announcements.js';
+import { snapshot, type GroupSnapshot } from './show/snapshot.js';
+import { drive, onActionEnded } from './leader/drive.js';
+import {
+  delegateActions,
+  expireAction,
+  onActionReply,
+  onActionRequest,
+  onPerformedFor,
+} from './leader/remote-actions.js';
+import { fire } from './leader/transitions.js';
+import { expireRequests, onForwardedResponse, onRequest, serveRequests } from './requests/queue.js';
 import { isRoutine, isUndisturbed, reconcileSleep } from './scheduling/sleep.js';
-import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
-import type { Message } from './model/message.js';
-import { onInspected } from './detection/activity.js';
-import { evaluateMaster } from './detection/verdict.js';
-import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
-import { onDivergedWritesDiscarded, onReinitializing, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
-import { maybeSavePause } from './maintenance/pause.js';
-import { emitEvent, Peer, PolicyState, type State, type Start } from './state/state.js';
-import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
 import { maybeTilt } from './scheduling/tilt.js';
-import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './probes/probe.js';
-import { isImpossible } from './consensus/epoch-check.js';
+import { checkInvariants } from './invariant.js';
+import { maybeAdoptLongerLease, onReconfigured } from './reconfigure.js';
 
 export function create(config: CoreConfig, start: Start): State {
   const { liveness = createLiveness({ now: start.now, unixOffsetMs: config.unixOffsetMs }) } = start;
   const state: State = Object.assign(new PolicyState(config, start, liveness), createKernel(config, start));
-  for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, new Peer());
   enrol(state);
   reconcileConnections(state);
   return state;
@@ -165,11 +155,9 @@ function enforceLease(state: State): void {
   reconcileVirtualAddress(state);
 }
 
-/**
- * Timeouts, operator requests and deferred votes all affect which transition is due, so the state machine runs last.
- */
+/** Timeouts, requests and deferred votes all affect which transition is due, so the state machine runs last. */
 function decide(state: State): void {
-  expireActions(state);
+  expireAction(state);
   serveRequests(state);
   answerDeferredVotes(state);
   drive(state);
@@ -221,12 +209,10 @@ function onInput(state: State, input: Input): void {
     case 'divergedWritesDiscarded':
       return onDivergedWritesDiscarded(state, input.server);
     case 'virtualAddressMoved':
-      return onVirtualAddressMoved(state, input.action, input.result);
+    case 'virtualAddressWarning':
     case 'addressConflict':
     case 'addressRepaired':
-      return onVirtualAddressIncident(state, input);
-    case 'virtualAddressWarning':
-      return onVirtualAddressWarning(state, input.text);
+      return onVirtualAddressInput(state, input);
     case 'backupFailed':
     case 'restartAttempted':
       return emitEvent(state, input);
@@ -271,10 +257,8 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
       return onGroupState(state, from, message.groupState);
     case 'invite':
       return admit(state, message.monitor);
-    case 'probeRequest':
-      return probeSoon(state, message.server);
     case 'leased':
-      return onLeased(state, from, message);
+      return kernel.onLeased(state, from, message);
     case 'release':
       return kernel.onRelease(state, from, message.seq);
     case 'voteRequest':
@@ -282,19 +266,15 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'vote':
       return onVote(state, from, message);
     case 'write':
-      return onWrite(state, from, message.epoch, message.groupState);
+      return onWrite(state, from, message.groupState);
     case 'written':
       if (onWritten(state, from, message) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
       return;
     case 'actionRequest':
       return onActionRequest(state, from, message);
-    case 'actionResult': {
-      const performed = onActionResult(state, from, message);
-      if (performed !== null) onPerformed(state, performed);
-      return;
-    }
+    case 'actionResult':
     case 'actionRefused':
-      return onActionRefused(state, from, message);
+      return onActionReply(state, from, message);
     case 'request':
       return onRequest(state, message.id, message.change, from);
     case 'response':
@@ -309,12 +289,8 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
   }
 }
 
-function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>): void {
-  const { action, server, result } = input;
-  if (action === 'fence' || action === 'unfence' || action === 'wake') onGuarded(state, { action, server, result });
-  if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
-  if ((action === 'follow' || action === 'powerOff') && result.isDone) kernel.onStopped(state, server);
-  if (action === 'follow' && result.isDone) healthOf(state, server).isMadeReplica = true;
-  if (result.isDone) endAction(state, input, { kind: 'done', position: result.position });
-  else endAction(state, input, { kind: 'failed', abortCause: { kind: 'actionFailed', reason: result.reason } });
+function onPerformed(state: State, { action, server, result }: InputOf<'performed'>): void {
+  if (action === 'fence' || action === 'unfence' || action === 'wake') onGuarded(state, action, server, result);
+  else if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
+  else onActionEnded(state, action, server, result);
 }

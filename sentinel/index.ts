@@ -1,59 +1,26 @@
 // The core's public interface. The shell imports nothing else from this folder.
 
-export { withFetchedAncestry } from './model/action.js';
 export type { Action, ActionResult, DelegatedAction, LastResort, Requester, ServerAction } from './model/action.js';
-export { CLUSTER, clusterConfig, levelsIn, supportsLevel } from './model/cluster.js';
+export { CLUSTER, levelsIn, supportsLevel } from './model/config.js';
 export { smallGroup, type CoreConfig, type LeaseLength, type Levels } from './model/config.js';
 export type { Effect, FullSyncRule } from './model/effect.js';
 export type { EventData, FailoverSummary, GroupEvent, Removal } from './model/event.js';
-export { MAX_MEMBERS, MAX_VALUE_LENGTH } from './model/group-state.js';
-export type { GroupState, Pause, PauseNotice, Phase, Restore, Value } from './model/group-state.js';
+export { EMPTY_RECORD, MAX_MEMBERS, MAX_VALUE_LENGTH } from './model/group-state.js';
+export type { DurableRecord, GroupState, Pause, PauseNotice, Phase, Restore, Value } from './model/group-state.js';
 export { epoch, hostOf, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from './model/ids.js';
 export { canShareStep, type Input, type VirtualAddressResult } from './model/input.js';
 export { InvariantError } from './model/invariant.js';
 export { isLinkMessage } from './model/message.js';
-export type {
-  Evidence,
-  Heartbeat,
-  LinkMessage,
-  Load,
-  Message,
-  SaveProgress,
-  View,
-  VirtualAddressNote,
-} from './model/message.js';
-export type {
-  AbortCause,
-  ActionRefusal,
-  MasterNotStopped,
-  MuteCause,
-  Outcome,
-  RefusedVote,
-  ReplicaEligibility,
-  VoteRefusal,
-} from './model/outcome.js';
+export type { Evidence, Heartbeat, LinkMessage, Load, Message, SaveProgress, View } from './model/message.js';
+export type { VirtualAddressNote } from './model/message.js';
+export type { AbortCause, ActionRefusal, Change, MasterNotStopped, MuteCause, Outcome } from './model/request.js';
+export type { RefusedVote, ReplicaEligibility, VoteRefusal } from './model/request.js';
 export { completed, forkOf, type Fork } from './model/position.js';
 export { majorityOf, votesNeeded, type VoterCount } from './model/quorum.js';
-export { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 export { MAX_ANCESTORS, MAX_CONCERNS, healthyReport } from './model/report.js';
-export type {
-  Activity,
-  Ancestor,
-  Concern,
-  CopyProgress,
-  Details,
-  Fault,
-  Position,
-  ProbeResult,
-  ProcessReport,
-  Safeguards,
-  ServerReport,
-  Shortage,
-  Upstream,
-  WriteRefusal,
-} from './model/report.js';
-export type { Change } from './model/request.js';
-export type { Rule } from './model/switchable-rules.js';
+export type { Activity, Ancestor, Concern, CopyProgress, Details, Fault, Position } from './model/report.js';
+export type { ProbeResult, ProcessReport, Safeguards, ServerReport, Shortage, Upstream } from './model/report.js';
+export type { WriteRefusal } from './model/report.js';
 export { endWrite, newPipeline, pushEffects, serversOf, votersOf } from './kernel/index.js';
 export type { OutgoingEffect, Performer, Pipeline, WatchdogCommand } from './kernel/index.js';
 export type { LeadershipState } from './state/leadership.js';
@@ -65,8 +32,7 @@ export { minReplicas } from './members/members.js';
 export { leave, livenessDeadline, stepLiveness, type LivenessInput } from './links/liveness.js';
 export { actionTimeoutMs, isOverloaded } from './links/pace.js';
 export { isReadyToStop } from './lease/disarm.js';
-export { isReadyForRestart } from './lease/lease-length.js';
-export { holdsLease, leaseEndMs, leaseInUse } from './lease/lease.js';
+export { holdsLease, isReadyForRestart, leaseEndMs, leaseInUse } from './lease/lease.js';
 export { mayHaveUnfenced } from './lease/token.js';
 export { isAtWork } from './detection/activity.js';
 export { acknowledgementsOf } from './synchronous/acknowledgements.js';

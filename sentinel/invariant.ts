@@ -1,10 +1,10 @@
 // The policy's assertions, which run after every step, including in production. The kernel has its own.
 
+import { isRuleOn } from './model/config.js';
 import { invariant } from './model/invariant.js';
 import { votersOf } from './kernel/index.js';
-import { holdsLease } from './lease/lease.js';
-import { isRuleOn } from './model/switchable-rules.js';
 import type { State } from './state/state.js';
+import { holdsLease } from './lease/lease.js';
 
 /** Checks the invariants that a single monitor can verify. They hold for any input. */
 export function checkInvariants(state: State): void {

@@ -1,22 +1,22 @@
 // Applies new settings to a running monitor. Monitors receive them at different times, so no guarantee may depend on two
 // monitors having the same ones; README.md explains why none does.
 
-import { VirtualAddressHold } from './state/master.js';
-import { startTimer } from './state/timers.js';
-import { isEnough, localServer, kernel } from './kernel/index.js';
-import { enrol } from './links/liveness.js';
 import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
-import type { Input } from './model/input.js';
 import type { MonitorId } from './model/ids.js';
+import type { InputOf } from './model/input.js';
+import { isEnough, kernel, localServer } from './kernel/index.js';
+import { VirtualAddressHold } from './state/master.js';
 import type { State } from './state/state.js';
+import { startTimer } from './state/timers.js';
+import { enrol } from './links/liveness.js';
+import { leaseInUse } from './lease/lease.js';
 
-export function onReconfigured(state: State, input: Extract<Input, { kind: 'reconfigured' }>): void {
+export function onReconfigured(state: State, input: InputOf<'reconfigured'>): void {
   const before = state.config;
   const config: CoreConfig = { ...input.config, unixOffsetMs: before.unixOffsetMs };
   state.config = config;
   const relied = state.leaseLength.shorter ?? before.lease;
   state.leaseLength.shorter = relied.lengthMs < config.lease.lengthMs ? relied : null;
-  state.leaseLength.grantedMs.clear();
   setPeriods(state);
   // A voter grants a longer lease only once that length is on its disk.
   if (promiseMs(config) > state.record.longestLeaseMs) kernel.saveAnnotations(state, {});
@@ -37,7 +37,7 @@ export function maybeAdoptLongerLease(state: State): void {
   if (leaseLength.shorter === null) return;
   const { lengthMs } = config.lease;
   const grants = (voter: MonitorId): boolean =>
-    voter === config.self || (leaseLength.grantedMs.get(voter) ?? 0) >= lengthMs;
+    voter === config.self || (lease.grants.get(voter)?.lengthMs ?? 0) >= lengthMs;
   const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
   const isIdle = lease.heldUntilMs <= now && (fence.state === 'fenced' || localServer(state) === null);
   if (!isHeld && !isIdle) return startTimer(state, 'longerLease');
@@ -46,13 +46,7 @@ export function maybeAdoptLongerLease(state: State): void {
 }
 
 function setPeriods(state: State): void {
-  const { shorter } = state.leaseLength;
-  const periods = periodsOf(shorter === null ? state.config : { ...state.config, lease: shorter });
-  state.periods = {
-    ...periods,
-    // Only every other heartbeat renews the shorter lease.
-    heartbeatMs: shorter === null ? periods.heartbeatMs : periods.heartbeatMs / 2,
-  };
+  state.periods = periodsOf({ ...state.config, lease: leaseInUse(state) });
   enrol(state);
   state.isHeartbeatDue = true;
 }

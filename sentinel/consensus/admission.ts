@@ -1,14 +1,14 @@
 // Limits how many groups form or fail over at the same time. If hundreds began at once, each would wait for all others
 // at every message: leaders would time out, and a new group's master would be fenced before its first lease.
 
-import { idleMs } from '../links/pace.js';
 import { isEnough, localServer, serversOf } from '../kernel/index.js';
-import { isMasterWritable } from '../master/writable.js';
-import { isAcquiringLease } from '../lease/lease.js';
-import { livenessMs } from '../members/members.js';
 import type { Cause } from '../state/leadership.js';
 import { linkTo, longestBacklogMs, type Liveness } from '../state/liveness.js';
 import type { State } from '../state/state.js';
+import { livenessMs } from '../members/presence.js';
+import { idleMs } from '../links/pace.js';
+import { isAcquiringLease } from '../lease/lease.js';
+import { isMasterWritable } from '../master/writable.js';
 
 /**
  * Enough to share messages and flushes. New groups are in no hurry before their election, but are after it. A later

@@ -1,31 +1,17 @@
 // Decides whether the group needs an election, and when it is this monitor's turn to campaign.
 
-import { healthOf, masterHealth } from '../state/servers.js';
-import { startTimer, isDue } from '../state/timers.js';
-import { localMaster, leaseForbids, isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
-import { acknowledgementsStep } from '../synchronous/acknowledgements.js';
-import { leasableMaster, shouldAbandon, soleObserver } from '../master/abandonment.js';
-import { probeNow } from '../probes/probe.js';
-import { isFailoverAllowed } from '../master/confirmation.js';
-import { currentPause } from '../maintenance/pause.js';
-import { highestKnown } from './epoch-check.js';
-import { isCrowded } from './admission.js';
-import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
+import { isRuleOn } from '../model/config.js';
+import { forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { holdsLease, leaseEndMs, leaseInUse, abstainsMsOf } from '../lease/lease.js';
-import { disarmStep, isUnstoppable } from '../lease/disarm.js';
-import {
-  canLead,
-  isPresent,
-  mutedReason,
-  needed,
-  usableVoters,
-  heartbeatOf,
-  soleVoterStep,
-} from '../members/members.js';
-import { activityOf } from '../detection/activity.js';
-import { countAgreeing, isAboutToAnswer, isReachableByMajority } from '../detection/verdict.js';
+import { roll } from '../model/random.js';
+import { isEnough, leaseForbids, localMaster, localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
+import { canReport, isUnusable } from '../state/health.js';
+import type { Amendments, Campaigning, Cause, Looking } from '../state/leadership.js';
+import { emitEvent, healthOf, masterHealth, type State } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { currentPause } from '../maintenance/restrictions.js';
+import { canLead, mutedReason, needed, soleVoterStep, usableVoters } from '../members/members.js';
+import { heartbeatOf, isOutdated, isPresent, liveVoters } from '../members/presence.js';
 import {
   agreementMs,
   backPressureMs,
@@ -36,26 +22,36 @@ import {
   spacedMs,
   voteDelayMs,
 } from '../links/pace.js';
-import { roll } from '../model/random.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { emitEvent, type State } from '../state/state.js';
+import { disarmStep, isUnstoppable } from '../lease/disarm.js';
+import { abstainsMsOf, holdsLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
+import { activityOf } from '../detection/activity.js';
 import {
-  canServe,
+  countAgreeing,
   hasFreshReport,
-  isFutile,
+  isAboutToAnswer,
   isReachable,
-  isSeenPromoted,
+  isReachableByMajority,
   isSeenSince,
+} from '../detection/verdict.js';
+import { acknowledgementsStep } from '../synchronous/acknowledgements.js';
+import {
+  autoSwitchover,
+  canServe,
+  isFutile,
+  isNearHighWaterMark,
+  isSeenPromoted,
+  isUndisputed,
   likelySuccessors,
   presentMaster,
-  autoSwitchover,
   soleMaster,
   successors,
-  isNearHighWaterMark,
-  peerHighWaterMarks,
 } from '../successor/successor.js';
-import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
-import { isUnusable, canReport } from '../state/health.js';
+import { leasableMaster, shouldAbandon, soleObserver } from '../master/abandonment.js';
+import { isFailoverAllowed } from '../master/confirmation.js';
+import { probeNow } from '../probes/probe.js';
+import { awaitsToken, isFencedHere } from '../fencing/guard.js';
+import { isCrowded } from './admission.js';
+import { highestKnown } from './epoch-check.js';
 
 /** Maximum random delay before a campaign. Breaks ties between candidates of equal rank. */
 const JITTER_MS = 40;
@@ -112,19 +108,14 @@ function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   return (peer?.heartbeatAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
 }
 
-/** Whether another candidate may still win. A new election would only take its votes away. */
+/** Whether another candidate may win by votes that are still being written. A new election would only take them away. */
 export function isElectionOpen(state: State): boolean {
-  return isVoting(state) || mayRivalWin(state);
+  return hasVotedForAnother(state, state.durable.promised) || mayRivalWin(state);
 }
 
 /** Whether the candidate that has this monitor's vote still has time to win, and to write its first group state. */
 export function awaitsCandidate(state: State): boolean {
   return hasVotedForAnother(state, state.record.groupState?.epoch ?? 0) && state.now < state.standDownUntilMs;
-}
-
-/** Whether this monitor is still writing its vote for another candidate to disk. */
-function isVoting(state: State): boolean {
-  return hasVotedForAnother(state, state.durable.promised);
 }
 
 function hasVotedForAnother({ config, record: { promised, votedFor } }: State, afterEpoch: number): boolean {
@@ -147,14 +138,15 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
   return beat?.muted === null && beat.promised > beat.durableEpoch;
 }
 
-/** Even a single Redis Sentinel repoints servers, and could undo a failover. */
-function hasPredecessor(state: State): boolean {
-  return state.config.isTakingOver === true && !state.config.voters.every((voter) => isPresent(state, voter));
+/** A takeover needs all voters, because even a single Redis Sentinel repoints servers, and could undo a failover. */
+function canForm(state: State): boolean {
+  if (state.config.isTakingOver === true && liveVoters(state).length < votersOf(state).length) return false;
+  return serversOf(state).length === 0 || soleMaster(state) !== null;
 }
 
 function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
-  if (groupState === null) return canForm(state) && !hasPredecessor(state) ? 'bootstrap' : null;
+  if (groupState === null) return canForm(state) ? 'bootstrap' : null;
   const { master, phase } = groupState;
   // The master is unchanged, so its local monitor may lead. A failover takes precedence.
   if (phase === 'stable' && !isAtRest(groupState) && masterHealth(state)?.isDown !== true) return 'resume';
@@ -168,10 +160,6 @@ function causeToCampaign(state: State): Cause | null {
   return isLost && isFailoverAllowed(state) ? 'failover' : null;
 }
 
-function canForm(state: State): boolean {
-  return serversOf(state).length === 0 || soleMaster(state) !== null;
-}
-
 /**
  * Voters that have promised a later epoch grant no lease under this group state, even if that election failed. So the
  * local monitor of a healthy master writes the same group state in a new epoch before its lease expires.
@@ -181,13 +169,7 @@ function isEpochSuperseded(state: State, groupState: GroupState): boolean {
   if (master === null) return false;
   const isExpiring = leaseEndMs(state) - state.now < EXPIRING_FRACTION * leaseInUse(state).lengthMs;
   if (!isExpiring || highestKnown(state) <= groupState.epoch) return false;
-  if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
-  return leasableMaster(state) !== null && !shouldAbandon(state, master);
-}
-
-/** Such a voter is about to send its group state, which may name another master. */
-function hasNewerGroupState({ peers, record }: State, voter: MonitorId): boolean {
-  return compareGroupStates(peers.get(voter)?.heartbeat?.version ?? null, record.groupState) > 0;
+  return !isOutdated(state, usableVoters(state)) && leasableMaster(state) !== null && !shouldAbandon(state, master);
 }
 
 /** A lease that is renewed on time always has at least this fraction remaining. */
@@ -259,8 +241,7 @@ function canHelp(state: State, cause: Cause): boolean {
  */
 function isAcceptable(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
-  const isSuspended = master !== undefined && activityOf(state, master) === 'suspended';
-  if (isSuspended && !peerHighWaterMarks(state).every((mark) => isNearHighWaterMark(state, server, mark))) return false;
+  if (master !== undefined && activityOf(state, master) === 'suspended' && !isUndisputed(state, server)) return false;
   const witness = soleObserver(state);
   return isEnough(state, (voter) => {
     const beat = state.peers.get(voter)?.heartbeat;

@@ -1,35 +1,35 @@
 // When to grant a vote that the kernel allows, and when to give up an election. README.md lists the voting rules.
 
-import { healthOf, stableMaster } from '../state/servers.js';
-import { startTimer } from '../state/timers.js';
+import { isRuleOn } from '../model/config.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { invariant } from '../model/invariant.js';
+import type { Vote, VoteRequest } from '../model/message.js';
+import type { VoteRefusal } from '../model/request.js';
 import {
   electorates,
+  hasWon,
   isEnough,
+  kernel,
   localMonitorOf,
   neededOf,
-  votersOf,
-  hasWon,
-  whyNoVote,
   voteOf,
-  kernel,
+  votersOf,
+  whyNoVote,
 } from '../kernel/index.js';
-import { activityOf } from '../detection/activity.js';
-import { isClosed } from '../master/abandonment.js';
-import { countAgreeing } from '../detection/verdict.js';
-import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
-import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isPresent, mutedReason, quorumOf, heartbeatOf } from '../members/members.js';
-import type { Vote, VoteRequest } from '../model/message.js';
-import type { VoteRefusal } from '../model/outcome.js';
-import { isFencedHere } from '../fencing/guard.js';
-import { leaderTimeoutMs, voteDelayMs } from '../links/pace.js';
-import { onGroupState } from './group-state-write.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { sendHeartbeatSoon, emitEvent, sendAll, type State } from '../state/state.js';
-import { pauseLeftMs } from '../maintenance/pause.js';
 import { isUnusable } from '../state/health.js';
+import type { Campaigning, Intent, LeadershipState } from '../state/leadership.js';
+import { emitEvent, healthOf, sendAll, sendHeartbeatSoon, stableMaster, type State } from '../state/state.js';
+import { startTimer } from '../state/timers.js';
+import { pauseLeftMs } from '../maintenance/restrictions.js';
+import { mutedReason, quorumOf } from '../members/members.js';
+import { heartbeatOf, isPresent } from '../members/presence.js';
+import { leaderTimeoutMs, voteDelayMs } from '../links/pace.js';
+import { activityOf } from '../detection/activity.js';
+import { countAgreeing } from '../detection/verdict.js';
+import { isClosed } from '../master/abandonment.js';
+import { isFencedHere } from '../fencing/guard.js';
+import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
+import { onGroupState } from './group-state-write.js';
 
 /**
  * Starts an election in an epoch above all known ones. The candidate requests votes while it persists its own, which
@@ -163,9 +163,7 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
   return refusal ?? whyNotNow(state, from, request);
 }
 
-/**
- * Refuses a failover while the master is up or failovers are paused, and any new change while one is in progress here.
- */
+/** Refuses a failover while the master is up or failovers are paused, and any new change during another. */
 function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
   if (state.record.groupState?.phase !== 'stable') return null;
   const master = stableMaster(state);

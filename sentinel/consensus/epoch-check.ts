@@ -1,9 +1,9 @@
 // Rejects implausibly high epochs, so that one faulty peer cannot disrupt the group.
 
-import { votersOf } from '../kernel/index.js';
+import { isRuleOn } from '../model/config.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { peersNeededToRecover } from '../model/quorum.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { votersOf } from '../kernel/index.js';
 import { emitEvent, type State } from '../state/state.js';
 
 /**

@@ -1,46 +1,39 @@
 // Replicates the group state: the leader writes a version, voters store it, and lagging monitors catch up.
 
-import { Tenure } from '../state/master.js';
-import { invariant } from '../model/invariant.js';
-import {
-  isEnough,
-  localMonitorOf,
-  isBoundByFormerVoters,
-  isSameElectorate,
-  masterFence,
-  send,
-  isLocalServer,
-  kernel,
-  isCommittedInTerm,
-  type Annotations,
-} from '../kernel/index.js';
-import { restoreAfterPromotion } from '../maintenance/restore.js';
-import { isImpossible } from './epoch-check.js';
-import type { Write } from '../state/leadership.js';
-import { firstDisarm } from '../lease/disarm.js';
+import { isRuleOn } from '../model/config.js';
+import { compareGroupStates, forcedTarget, isSameOrder, isWellFormed, MAX_SHORT_LIVED } from '../model/group-state.js';
+import type { Amendment, GroupState } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { whyCannotPromise, heartbeatOf } from '../members/members.js';
-import { reportMemberChanges, maybeReportRemoval, membershipOf } from '../members/membership.js';
+import { invariant } from '../model/invariant.js';
 import type { Written } from '../model/message.js';
-import { leaderTimeoutMs } from '../links/pace.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { sendHeartbeatSoon, emitEvent, sendAll, unixMs, type State } from '../state/state.js';
-import { currentPause, isNewPause } from '../maintenance/pause.js';
-import { recentLosses } from '../detection/failures.js';
-import { activityOf } from '../detection/activity.js';
 import {
-  MAX_SHORT_LIVED,
-  compareGroupStates,
-  forcedTarget,
-  isSameOrder,
-  isWellFormed,
-  type Amendment,
-  type GroupState,
-} from '../model/group-state.js';
+  isBoundByFormerVoters,
+  isCommittedInTerm,
+  isEnough,
+  isLocalServer,
+  isSameElectorate,
+  kernel,
+  localMonitorOf,
+  masterFence,
+  send,
+} from '../kernel/index.js';
+import type { Annotations } from '../kernel/index.js';
+import type { Write } from '../state/leadership.js';
+import { Tenure } from '../state/master.js';
+import { emitEvent, sendAll, sendHeartbeatSoon, unixMs, type State } from '../state/state.js';
+import { currentPause, isNewPause, restoreAfterPromotion } from '../maintenance/restrictions.js';
+import { whyCannotPromise } from '../members/members.js';
+import { maybeReportRemoval, membershipOf, reportMemberChanges } from '../members/membership.js';
+import { heartbeatOf } from '../members/presence.js';
+import { leaderTimeoutMs } from '../links/pace.js';
+import { firstDisarm } from '../lease/disarm.js';
+import { activityOf } from '../detection/activity.js';
+import { recentLosses } from '../detection/failures.js';
 import { firstAcknowledgements } from '../synchronous/acknowledgements.js';
-import { probeSoon, wantReports } from '../probes/probe.js';
+import { probeSoon } from '../probes/probe.js';
+import { isImpossible } from './epoch-check.js';
 
 /** The next version of the group state, as the leader of `epoch` writes it. */
 export function nextGroupState(state: State, epoch: Epoch, change: Amendment): GroupState {
@@ -103,9 +96,8 @@ export function startWrite(state: State, groupState: GroupState): Write {
     const rule = kernel.write(state, groupState, annotations);
     invariant(rule === null, rule ?? '');
   });
-  const write: Write = { groupState, refused: new Set(), sentAtMs: state.now };
-  sendAll(state, { kind: 'write', epoch: groupState.epoch, groupState });
-  return write;
+  sendAll(state, { kind: 'write', groupState });
+  return { groupState, refused: new Set(), sentAtMs: state.now };
 }
 
 /** Stores and broadcasts a group state without a majority. Used only by a reset. */
@@ -117,10 +109,8 @@ export function impose(state: State, groupState: GroupState): void {
 /** Sends the write again to every peer that has not confirmed it. */
 export function resendWrite(state: State, write: Write): void {
   write.sentAtMs = state.now;
-  for (const [to, peer] of state.peers) {
-    if (!peer.isLinked || state.written?.stored.has(to) === true) continue;
-    send(state, to, { kind: 'write', epoch: write.groupState.epoch, groupState: write.groupState });
-  }
+  for (const [to, { isLinked }] of state.peers)
+    if (isLinked && !state.written?.stored.has(to)) send(state, to, { kind: 'write', groupState: write.groupState });
 }
 
 /**
@@ -138,18 +128,16 @@ export function isBeingStored(state: State, { groupState, refused }: Write): boo
 }
 
 /** Stores a leader's write, unless this monitor has promised a higher epoch. */
-export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
-  if (whyCannotPromise(state) !== null || isImpossible(state, epoch)) return;
-  if (groupState.epoch !== epoch || !isWellFormed(groupState) || isForeign(state, from, groupState)) return;
+export function onWrite(state: State, from: MonitorId, groupState: GroupState): void {
+  if (whyCannotPromise(state) !== null || isImpossible(state, groupState.epoch)) return;
+  if (!isWellFormed(groupState) || isForeign(state, from, groupState)) return;
   adopt(state, groupState, from, (annotations) => {
     if (kernel.onWrite(state, from, groupState, annotations))
       state.standDownUntilMs = state.now + leaderTimeoutMs(state);
   });
 }
 
-/**
- * Counts a voter's reply to a write. Returns true if the voter has promised a higher epoch, which deposes this leader.
- */
+/** Counts a voter's reply to a write. Returns whether it has promised a higher epoch, which deposes this leader. */
 export function onWritten(state: State, from: MonitorId, answer: Written): boolean {
   const write = 'write' in state.leadership ? state.leadership.write : null;
   kernel.onWritten(state, from, answer);
@@ -232,21 +220,14 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
   state.enforcement = null;
   reportMemberChanges(state, before, groupState);
   maybeReportRemoval(state, before);
-  wantReports(state);
+  for (const health of state.serverHealth.values()) health.isReportWanted = true;
   if (groupState.master !== undefined && isNewTenure(before, groupState)) probeSoon(state, groupState.master);
   if (before?.master !== undefined && before.master !== groupState.master) {
-    state.isOdown = false;
-    state.isOdownReported = false;
-    state.tenureSinceMs = state.now;
-    state.tenure = new Tenure();
+    Object.assign(state, { isOdown: false, isOdownReported: false, tenureSinceMs: state.now, tenure: new Tenure() });
     state.tenure.followsBusyMaster = activityOf(state, before.master) !== null;
-    state.leaseLength.grantedMs.clear();
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
-    state.unreportedSwitch = {
-      from: state.unreportedSwitch?.from ?? before.master,
-      sinceMs: state.now,
-      version: groupState,
-    };
+    const known = state.unreportedSwitch?.from ?? before.master;
+    state.unreportedSwitch = { from: known, sinceMs: state.now, version: groupState };
   } else if (before !== null && !isSameOrder(before.order, groupState.order)) {
     emitEvent(state, { kind: 'orderChanged', order: groupState.order });
   }

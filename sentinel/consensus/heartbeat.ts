@@ -1,39 +1,38 @@
 // Sends and receives heartbeats, which carry a monitor's view of the servers and its lease request. The heartbeats of
 // the links repeat them, until the conditions of a renewal no longer hold.
 
-import { healthOf, viewOf, masterHealth } from '../state/servers.js';
-import { startTimer, isDue } from '../state/timers.js';
+import { isRuleOn } from '../model/config.js';
+import { compareGroupStates, isAtRest } from '../model/group-state.js';
+import type { Epoch, MonitorId } from '../model/ids.js';
+import type { Heartbeat, View } from '../model/message.js';
 import {
   abstainsUntilMs,
-  localMaster,
-  isMember,
-  localMonitorOf,
-  serversOf,
-  masterFence,
-  send,
-  kernel,
-  mayGrant,
   freeAtMs,
+  isMember,
+  kernel,
+  localMaster,
+  localMonitorOf,
+  masterFence,
+  mayGrant,
+  send,
+  serversOf,
 } from '../kernel/index.js';
-import { virtualAddressNotes } from '../fencing/virtual-address.js';
-import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
-import type { Epoch, MonitorId } from '../model/ids.js';
-import { heldMs, promiseLeft, requestLease, mayRequest } from '../lease/lease.js';
-import { isLive, isPresent, liveVoters, whyCannotPromise } from '../members/members.js';
-import type { Heartbeat, View } from '../model/message.js';
-import { checkForStaleState } from './persistence.js';
-import { backPressureMs, diskMs, echoesOf, leaderTimeoutMs, isTooLate, waitMs } from '../links/pace.js';
-import { isProbedRarely, probeSoon } from '../probes/probe.js';
-import { linkTo, crowding } from '../state/liveness.js';
-import { onPeerPaused, pausedMs } from '../maintenance/pause.js';
-import { localVerdict, localUnfenceFailure } from '../detection/failures.js';
+import { crowding, linkTo } from '../state/liveness.js';
+import { emitEvent, healthOf, masterHealth, viewOf, type Outsider, type Peer, type State } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { onPeerPaused, pausedMs } from '../maintenance/restrictions.js';
+import { whyCannotPromise } from '../members/members.js';
+import { isLive, isPresent, liveVoters } from '../members/presence.js';
+import { backPressureMs, diskMs, echoesOf, isTooLate, leaderTimeoutMs, waitMs } from '../links/pace.js';
+import { maxLengthMs, mayRequest, promiseLeft, requestLease } from '../lease/lease.js';
+import { localUnfenceFailure, localVerdict } from '../detection/failures.js';
 import { raiseTimeline } from '../data/high-water-mark.js';
-import { emitEvent, type Peer, type State } from '../state/state.js';
-import { compareGroupStates, isAtRest } from '../model/group-state.js';
-import { isUnfencing, localUnfenceDenial } from '../fencing/write-stop.js';
-import { maxLengthMs } from '../lease/lease-length.js';
 import { isAbandoned, shouldAbandon } from '../master/abandonment.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { isProbedRarely, probeSoon } from '../probes/probe.js';
+import { virtualAddressNotes } from '../fencing/virtual-address.js';
+import { fenceReport } from '../fencing/write-stop.js';
+import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
+import { checkForStaleState } from './persistence.js';
 
 /** Whether something has changed, or the group is awake and its interval has passed. */
 export function isHeartbeatDue(state: State): boolean {
@@ -91,8 +90,7 @@ export function leadsEpoch(state: State): Epoch | null {
 }
 
 function contentOf(state: State): Omit<Heartbeat, 'seq' | 'lease' | 'withdrawals'> {
-  const { groupState, promised, highestTimeline } = state.record;
-  const fence = masterFence(state);
+  const [{ groupState, promised, highestTimeline }, master] = [state.record, localMaster(state)];
   return {
     kind: 'heartbeat',
     everyMs: state.periods.heartbeatMs,
@@ -108,32 +106,21 @@ function contentOf(state: State): Omit<Heartbeat, 'seq' | 'lease' | 'withdrawals
     promise: promiseLeft(state),
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
     highWaterMark: masterHealth(state)?.isDown === true ? state.record.highWaterMark : null,
-    heldMs: heldMs(state),
-    ...(isUnfencing(state) ? { isUnfencing: true } : {}),
-    obstacle: localUnfenceDenial(state),
-    ...failuresHere(state),
-    ...(highestTimeline === undefined ? {} : { highestTimeline }),
-    ...(fence === null ? {} : { masterFence: fence }),
+    ...fenceReport(state),
+    unfenceFailure: localUnfenceFailure(state)?.slice(0, MAX_REASON),
+    abandonment: (master && localVerdict(state, master)) ?? undefined,
+    highestTimeline,
+    masterFence: masterFence(state) ?? undefined,
     muted: whyCannotPromise(state),
     virtualAddressNotes: virtualAddressNotes(state),
-    ...(groupState === null || groupState.pause === null ? {} : { pausedMs: pausedMs(state) }),
-    ...(state.isDrained ? { isDrained: true } : {}),
-    ...(state.config.levels && { levels: state.config.levels }),
+    pausedMs: groupState?.pause ? pausedMs(state) : undefined,
+    isDrained: state.isDrained || undefined,
+    levels: state.config.levels,
   };
 }
 
 /** In characters. The reason may be program output, and peers reject oversized heartbeats. */
 const MAX_REASON = 1000;
-
-/** Failures of the local server that other monitors cannot observe. */
-function failuresHere(state: State): Pick<Heartbeat, 'unfenceFailure' | 'abandonment'> {
-  const [unfenceFailure, master] = [localUnfenceFailure(state), localMaster(state)];
-  const abandonment = master === null ? null : localVerdict(state, master);
-  return {
-    ...(unfenceFailure === null ? {} : { unfenceFailure: unfenceFailure.slice(0, MAX_REASON) }),
-    ...(abandonment === null ? {} : { abandonment }),
-  };
-}
 
 export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): void {
   const peer = state.peers.get(from);
@@ -145,7 +132,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   }
   peer.isIgnored = false;
   const wasLive = isLive(state, peer);
-  for (const view of beat.views) maybeVerify(state, peer, view);
+  for (const view of beat.views) maybeVerify(state, from, view);
   const standing = kernel.standingOf(state, from, beat.withdrawals);
   Object.assign(peer, { heartbeat: beat, heardAtMs: state.now, heartbeatAtMs: state.now, standing });
   // The peer cannot sleep until it knows that this heartbeat has arrived.
@@ -161,7 +148,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
     // Leaders skip a server whose local monitor cannot reach a majority.
     state.isHeartbeatDue = true;
   }
-  sendNewerGroupState(state, from, peer);
+  sendNewerGroupState(state, from, peer, beat);
   const { groupState } = state.record;
   kernel.onHeartbeat(state, from, beat);
   if (compareGroupStates(groupState, beat.version) === 0) onPeerPaused(state, beat.pausedMs ?? 0);
@@ -169,16 +156,17 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
 }
 
 /**
- * A server may not be probed for a long time if its group sleeps, or if it is lost. So this monitor
- * looks as soon as a peer has seen a change, or reaches a server that is lost.
+ * A monitor probes a server as soon as a peer reaches one that is lost, or the local monitor misses a response, so that
+ * all timeouts begin together. While the group sleeps, any change that a peer has seen is a reason.
  */
-function maybeVerify(state: State, { heartbeat }: Peer, view: View): void {
-  const health = state.serverHealth.get(view.server);
-  const isReached = view.evidence !== 'silent' && view.evidence !== 'refused';
-  if (isReached && health !== undefined && isProbedRarely(state, health)) probeSoon(state, view.server);
-  if (state.sleep.phase !== 'asleep') return;
-  const before = heartbeat?.views.find(({ server }) => server === view.server);
-  if (VERIFIED.some((key) => view[key] !== before?.[key])) probeSoon(state, view.server);
+function maybeVerify(state: State, from: MonitorId, view: View): void {
+  const [{ server, evidence }, health] = [view, state.serverHealth.get(view.server)];
+  const before = state.peers.get(from)?.heartbeat?.views.find((each) => each.server === server);
+  const isBack =
+    evidence !== 'silent' && evidence !== 'refused' && health !== undefined && isProbedRarely(state, health);
+  const isMissed = evidence === 'silent' && before?.evidence !== evidence && localMonitorOf(state, server) === from;
+  const isChanged = state.sleep.phase === 'asleep' && VERIFIED.some((key) => view[key] !== before?.[key]);
+  if (isBack || isMissed || isChanged) probeSoon(state, server);
 }
 
 const VERIFIED: readonly (keyof View)[] = ['evidence', 'role', 'follows', 'isLinked', 'refusal', 'priority', 'fault'];
@@ -187,34 +175,9 @@ const VERIFIED: readonly (keyof View)[] = ['evidence', 'role', 'follows', 'isLin
 export function onNonMemberHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
-  Object.assign(peer, { heardAtMs: state.now, heartbeatAtMs: state.now, standing: null });
-  peer.heartbeat = { ...EMPTY_HEARTBEAT, version, muted };
-  sendNewerGroupState(state, from, peer);
+  Object.assign(peer, { heardAtMs: state.now, heartbeat: null, standing: null, outsider: { version, muted } });
+  sendNewerGroupState(state, from, peer, { version, muted });
 }
-
-const EMPTY_HEARTBEAT: Heartbeat = {
-  kind: 'heartbeat',
-  seq: 0,
-  everyMs: 0,
-  echoes: [],
-  diskMs: 0,
-  withdrawals: 0,
-  promised: 0 as Epoch,
-  durableEpoch: 0 as Epoch,
-  version: null,
-  master: null,
-  leads: null,
-  views: [],
-  lease: null,
-  longestLeaseMs: 0,
-  promise: null,
-  abstainsMs: 0,
-  highWaterMark: null,
-  heldMs: null,
-  obstacle: null,
-  muted: null,
-  virtualAddressNotes: [],
-};
 
 /** Do not campaign while another monitor is leading a change. */
 function noteLeader(state: State, beat: Heartbeat): void {
@@ -234,12 +197,11 @@ function noteProcessExit(state: State, from: MonitorId, peer: Peer): void {
  * Updates a lagging peer once per version. A peer that lost its state is updated repeatedly, since it cannot vote until
  * then.
  */
-function sendNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
+function sendNewerGroupState(state: State, to: MonitorId, peer: Peer, { version, muted }: Outsider): void {
   const { groupState } = state.record;
   if (groupState === null) return;
-  const known = peer.heartbeat?.version ?? null;
-  const isSent = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noState';
-  if (compareGroupStates(groupState, known) <= 0 || isSent) return;
+  const isSent = compareGroupStates(groupState, peer.sentVersion) <= 0 && muted?.kind !== 'noState';
+  if (compareGroupStates(groupState, version) <= 0 || isSent) return;
   peer.sentVersion = { epoch: groupState.epoch, version: groupState.version };
   send(state, to, { kind: 'groupState', groupState });
 }
@@ -254,8 +216,7 @@ export function followLinks(state: State): void {
     const untilMs = (peer.standing.end ?? link).heardAtMs + waitMs(liveness.load) + waitMs(link.load);
     peer.heardAtMs = Math.max(peer.heardAtMs, Math.min(link.heardAtMs, untilMs));
   }
-  // While the requests alternate, each causes a withdrawal, which must not cause the next request.
-  if (kernel.applyRenewals(state) && state.leaseLength.shorter === null) state.isHeartbeatDue = true;
+  if (kernel.applyRenewals(state)) state.isHeartbeatDue = true;
   // Switching many groups over would delay the monitor even more, so they tolerate more, and lengthen their leases.
   const isLate = isTooLate(state, (1 - crowding(liveness)) * liveness.load.lateMs);
   pace.lateSinceMs = isLate ? (pace.lateSinceMs ?? state.now) : null;

@@ -1,15 +1,14 @@
 // Prevents a monitor from voting while its persistent state is missing, stale or unwritable, and recovers from that.
 
-import { isDue } from '../state/timers.js';
-import { isMember, kernel, type PeerReport } from '../kernel/index.js';
-import { isImpossible } from './epoch-check.js';
+import { compareGroupStates, type DurableRecord } from '../model/group-state.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { isPresent } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
-import { electionMs, noteWritten, leaderTimeoutMs } from '../links/pace.js';
-import type { DurableRecord } from '../model/record.js';
+import { isMember, kernel, type PeerReport } from '../kernel/index.js';
 import { emitEvent, type State } from '../state/state.js';
-import { compareGroupStates } from '../model/group-state.js';
+import { isDue } from '../state/timers.js';
+import { isPresent } from '../members/presence.js';
+import { electionMs, leaderTimeoutMs, noteWritten } from '../links/pace.js';
+import { isImpossible } from './epoch-check.js';
 
 const PERSIST_RETRY_MS = 1000;
 

@@ -1,15 +1,14 @@
 // Keeps a replica that resynchronizes by itself from overwriting writes that only it has (ADR 0056).
 
-import { healthOf, positionOf } from '../state/servers.js';
-import { serversOf } from '../kernel/index.js';
+import { isRuleOn } from '../model/config.js';
 import type { FullSyncRule } from '../model/effect.js';
 import type { ServerId } from '../model/ids.js';
 import { forkOf } from '../model/position.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { serversOf } from '../kernel/index.js';
+import { healthOf, positionOf, type State } from '../state/state.js';
 import { hasStream } from '../detection/detector.js';
-import type { State } from '../state/state.js';
-import { canBeHeldBack, isAnswering } from '../successor/successor.js';
-import { viewsOf } from '../detection/verdict.js';
+import { isAnswering, viewsOf } from '../detection/verdict.js';
+import { canBeHeldBack } from '../successor/successor.js';
 
 /** Applies to replicas too, because a member that returns asks its former master. Null if nothing is withheld. */
 export function fullSyncRuleOf(state: State, source: ServerId): FullSyncRule | null {

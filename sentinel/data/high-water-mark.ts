@@ -1,10 +1,6 @@
-// Tracks the master's highest known position, far below which neither a successor nor the master itself may fall, and
-// the highest timeline, so that a promotion never reuses a number.
+// Tracks the master's highest known position and timeline, and detects a server whose data falls short of them or is
+// not the group's: a master that restarted empty or with old data, or a restored server.
 
-import { stableMaster } from '../state/servers.js';
-import type { ServerHealth } from '../state/health.js';
-import { isEnough, localMonitorOf, kernel } from '../kernel/index.js';
-import { highWaterMarkPeriodMs } from '../links/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import {
   confirmedPosition,
@@ -16,33 +12,26 @@ import {
   sharedLineage,
 } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
+import { isEnough, isLocalServer, kernel, serversOf, soleVoterOf } from '../kernel/index.js';
+import { canReport, type ServerHealth } from '../state/health.js';
+import { emitEvent, healthOf, masterHealth, stableMaster, type State } from '../state/state.js';
+import { NEVER } from '../state/timers.js';
+import { currentPause, currentRestore, isDataReplaced } from '../maintenance/restrictions.js';
+import { highWaterMarkPeriodMs } from '../links/pace.js';
+import { isReplayed, isReturning } from '../detection/activity.js';
 import { missingMs } from '../detection/detector.js';
-import { currentPause } from '../maintenance/pause.js';
-import { isDataReplaced } from '../maintenance/restore.js';
-import { emitEvent, type State } from '../state/state.js';
-import { isReplayed } from '../detection/activity.js';
-import {
-  hasLostData,
-  hasRestarted,
-  isAlone,
-  isFixedMasterAhead,
-  isKnownBehind,
-  isKnownStale,
-  othersOf,
-} from './lost-data.js';
+import { isAnswering, localView, viewsOf } from '../detection/verdict.js';
 import { canBeHeldBack, lacksData, successors } from '../successor/successor.js';
-import { viewsOf } from '../detection/verdict.js';
-
-interface Reports {
-  readonly before: ServerReport | null;
-  readonly report: ServerReport;
-}
 
 /** A large jump counts only once a second report confirms it. Persisted at most once a second. */
-export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
+export function maybeRaiseHighWaterMark(
+  state: State,
+  health: ServerHealth,
+  before: ServerReport | null,
+  report: ServerReport,
+): void {
   if (stableMaster(state) !== health.server || report.role !== 'master' || isDataReplaced(state)) return;
-  if (hasDroppedPartialRecord(state, { before, report }))
-    kernel.saveAnnotations(state, { highWaterMark: report.position });
+  if (hasDroppedPartialRecord(state, before, report)) kernel.saveAnnotations(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
   health.isRestarted = false;
@@ -53,7 +42,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
     ? report.position
     : confirmedPosition(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
-  if (isKnownBehind(state.record.highWaterMark, position)) reportLoss(state, health.server, position);
+  if (isKnownBehind(state.record.highWaterMark, position)) reportLoss(state, health.server, [position]);
   remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
 }
 
@@ -61,7 +50,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
  * Whether a process that had all the data has forked below the high-water mark. The old master's stream may end in a
  * partial record, which PostgreSQL counts as received but drops when it forks. That loses no write.
  */
-function hasDroppedPartialRecord(state: State, { before, report }: Reports): boolean {
+function hasDroppedPartialRecord(state: State, before: ServerReport | null, report: ServerReport): boolean {
   const { highWaterMark } = state.record;
   if (highWaterMark === null || report.position === null || before?.instance !== report.instance) return false;
   const isForked =
@@ -131,7 +120,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const isRestartedToo = (other: ServerHealth): boolean =>
     isNoBetter(state, other, health) && other.report?.position?.lineage !== position.lineage;
   if (isKnownStale(state, health) || !othersOf(state, health).every(isRestartedToo))
-    reportLoss(state, health.server, position);
+    reportLoss(state, health.server, [position]);
   kernel.saveAnnotations(state, { highWaterMark: position });
 }
 
@@ -170,25 +159,19 @@ export function awaitedServers(state: State, master: ServerHealth): readonly Ser
 function isExpected(state: State, { server, loadingSinceMs, unansweredSinceMs }: ServerHealth): boolean {
   if (unansweredSinceMs === null)
     return loadingSinceMs !== null || (currentPause(state) !== null && successors(state).includes(server));
-  const localMonitor = localMonitorOf(state, server);
-  const evidence = viewsOf(state, server).find(({ monitor }) => monitor === localMonitor)?.view.evidence;
+  const evidence = localView(state, server)?.evidence;
   return evidence === 'silent' || evidence === 'loading';
 }
 
-/** Reports how far a successor's best position falls short of the voters' high-water mark. Call before moving it. */
-export function maybeReportLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
-  const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
-  const known = positions.filter((position) => position !== null);
-  if (known.length > 0) reportShortfall(state, server, highWaterMark, known);
-}
-
-/** For a master that keeps its role. The marks of the last election may be older than its snapshot. */
-function reportLoss(state: State, server: ServerId, position: Position): void {
-  reportShortfall(state, server, state.record.highWaterMark, [position]);
-}
-
-function reportShortfall(state: State, server: ServerId, mark: Position | null, positions: readonly Position[]): void {
-  if (mark === null || mark.offset === 0) return;
+/** Reports how far the best of a master's positions falls short of the mark. Call it before moving the mark. */
+export function reportLoss(
+  state: State,
+  server: ServerId,
+  reported: readonly (Position | null)[],
+  mark = state.record.highWaterMark,
+): void {
+  const positions = reported.filter((position) => position !== null);
+  if (mark === null || mark.offset === 0 || positions.length === 0) return;
   const lags = positions.flatMap((position) => lagBehind(mark, position) ?? []);
   const bytes = lags.length === 0 ? null : Math.min(...lags);
   if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
@@ -245,4 +228,136 @@ export function raiseTimeline(state: State, timeline: number): void {
   if (timeline <= (state.record.highestTimeline ?? 0)) return;
   kernel.saveAnnotations(state, { highestTimeline: timeline });
   state.isHeartbeatDue = true;
+}
+
+/** If so, a replica that still has the data must be promoted before it resynchronizes from the master. */
+export function hasLostData(state: State, health: ServerHealth): boolean {
+  const { report, server } = health;
+  if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
+  if (lacksData(state, report)) return true;
+  if (!hasRestarted(state, health)) return false;
+  return isAnotherAhead(state, health) || hasGoneBack(state, health) || awaitsFirstComparison(state, health);
+}
+
+/**
+ * Whether no replica has reported since the master's restart, and one is about to return. The high-water mark is as old as
+ * the master's last report, so only a replica can show that the master has lost later writes.
+ */
+function awaitsFirstComparison(state: State, master: ServerHealth): boolean {
+  if (master.report?.isFenced !== true || !canBeHeldBack(state, master.server)) return false;
+  const [others, restartedAtMs] = [othersOf(state, master), master.restarts?.lastAtMs ?? state.startedAtMs];
+  const isCompared = others.some(({ reportedAtMs }) => reportedAtMs !== null && reportedAtMs >= restartedAtMs);
+  return !isCompared && others.some((other) => isReturning(state, other));
+}
+
+/** Whether the master has lost so little, and its successor so much, that a failover would save nothing. */
+export function isMasterStillBest(state: State): boolean {
+  const health = masterHealth(state);
+  if (health === null || health.report === null || !isAnswering(state, health.server)) return false;
+  return hasLostData(state, health) && !lacksData(state, health.report) && !isAnotherAhead(state, health);
+}
+
+/** Whether a master that is held back was seen to restart below the high-water mark, by however little. */
+function hasGoneBack(state: State, master: ServerHealth): boolean {
+  if (state.config.resyncsByItself !== true || !master.isRestarted || !canBeHeldBack(state, master.server))
+    return false;
+  return ownOffset(state, master) < (state.record.highWaterMark?.offset ?? 0);
+}
+
+/** How far a restarted master's data reaches: what it has kept, and what it may have accepted since. */
+function ownOffset({ record: { highWaterMark } }: State, { report, servedOffset }: ServerHealth): number {
+  const position = report?.position ?? null;
+  if (position === null) return 0;
+  return Math.max(servedOffset, (highWaterMark && reachIn(highWaterMark, position)) ?? position.offset);
+}
+
+/** Whether the master has restarted into a new lineage while the high-water mark is still in the old one. */
+export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
+  const position = report?.position ?? null;
+  if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
+  return isRestarted || hasDiverged(position, highWaterMark);
+}
+
+/** The data of a group's only server is authoritative, even after a loss. */
+export function isAlone(state: State): boolean {
+  return serversOf(state).length === 1;
+}
+
+/**
+ * Whether a restarted fixed master is the better copy, although it cannot prove it: its data is not known to be old, and
+ * the replica is down or lacks writes. Only the sole voter knows what the master has accepted alone.
+ */
+export function isFixedMasterAhead(state: State, master: ServerHealth): boolean {
+  const [soleVoter, position] = [soleVoterOf(state), master.report?.position ?? null];
+  if (soleVoter === undefined || position === null || master.report?.hasData !== true) return false;
+  const mark = state.peers.get(soleVoter)?.heartbeat?.highWaterMark ?? state.record.highWaterMark;
+  if (mark === null || isKnownBehind(mark, position)) return false;
+  return othersOf(state, master).every(({ isDown, report }) => {
+    const reached = isDown ? null : (report?.position ?? null);
+    return reached === null || lagBehind(mark, reached) !== 0;
+  });
+}
+
+/** Whether the server is empty, or its position shows that it is missing writes that the master had. */
+export function isKnownStale({ record: { highWaterMark } }: State, { report }: ServerHealth): boolean {
+  const position = report?.position ?? null;
+  if (highWaterMark === null || position === null) return false;
+  return (lagBehind(highWaterMark, position) ?? (report?.hasData === false ? highWaterMark.offset : 0)) > 0;
+}
+
+/** False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing. */
+export function isKnownBehind(highWaterMark: Position | null, position: Position): boolean {
+  return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
+}
+
+export function othersOf(state: State, master: ServerHealth): readonly ServerHealth[] {
+  return serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
+}
+
+/** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */
+function isAnotherAhead(state: State, master: ServerHealth): boolean {
+  const [{ highWaterMark }, own] = [state.record, master.report?.position ?? null];
+  if (highWaterMark === null || own === null) return false;
+  return rivalsOf(state).some((server) => {
+    const { isDown, report } = healthOf(state, server);
+    const position = isDown ? null : (report?.position ?? null);
+    if (position === null || position.lineage === own.lineage) return false;
+    return (reachIn(highWaterMark, position) ?? 0) > ownOffset(state, master);
+  });
+}
+
+/**
+ * The servers to compare a restarted master with. Normally only its successor, since a failover must not lose more than
+ * it saves. While no failover is possible, all servers count.
+ */
+function rivalsOf(state: State): readonly ServerId[] {
+  const [successor] = currentPause(state) === null ? successors(state) : [];
+  return successor === undefined ? serversOf(state) : [successor];
+}
+
+/** Whether a restarted master cannot be evaluated yet, because another server has not reported since `sinceMs`. */
+export function isComparisonDue(state: State, master: ServerHealth, sinceMs: number): boolean {
+  if (!hasRestarted(state, master)) return false;
+  return othersOf(state, master).some((other) => canReport(other) && (other.reportedAtMs ?? NEVER) < sinceMs);
+}
+
+/**
+ * Whether the master counts as down because its data is being replaced. Its local monitor then fences it. The others
+ * wait until they see that, so a quorum proves that writes have stopped.
+ */
+export function isDownForRestore(state: State, { server, report }: ServerHealth): boolean {
+  return (
+    isDataReplaced(state) && (isLocalServer(state, server) || report?.role !== 'master' || report.isFenced === true)
+  );
+}
+
+/** Whether the server has restored data that the group has not adopted. Following the master would destroy it. */
+export function isRestoredByHand(state: State, server: ServerId): boolean {
+  const { groupState, highWaterMark } = state.record;
+  const { report, unansweredSinceMs } = healthOf(state, server);
+  const position = report?.role === 'master' && unansweredSinceMs === null ? report.position : null;
+  if (groupState === null || position === null || currentRestore(state) !== null) return false;
+  const isAdopted =
+    highWaterMark === null ? server === groupState.master : sharedLineage(highWaterMark, position) === position.lineage;
+  return !isAdopted && viewsOf(state, server).some(({ view }) => view.isRestored === true);
 }

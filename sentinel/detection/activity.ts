@@ -1,21 +1,17 @@
 // Tells a busy server from a dead one. Only its local monitor can, by looking at the process, and it tells the others.
 
-import { healthOf, localActivity } from '../state/servers.js';
-import { heartbeatOf } from '../members/members.js';
-import { isLocalServer, localMonitorOf } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { sharedLineage } from '../model/position.js';
 import type { Activity, ProcessReport } from '../model/report.js';
-import { missingMs } from './detector.js';
+import { isLocalServer } from '../kernel/index.js';
 import type { ServerHealth } from '../state/health.js';
 import { emit, type State } from '../state/state.js';
-import { viewsOf } from './verdict.js';
+import { missingMs } from './detector.js';
+import { localView, viewsOf } from './verdict.js';
 
 /** Why the server does not respond, according to its local monitor; null if that monitor is absent or sees no delay. */
 export function activityOf(state: State, server: ServerId): Activity | null {
-  const localMonitor = localMonitorOf(state, server);
-  if (localMonitor === state.config.self) return localActivity(state, healthOf(state, server));
-  return heartbeatOf(state, localMonitor)?.views.find((view) => view.server === server)?.activity ?? null;
+  return localView(state, server)?.activity ?? null;
 }
 
 /** Whether the server is saving or loading its data, which must not be interrupted. */

@@ -1,12 +1,12 @@
 // The failure detector: turns one monitor's probe results into evidence and an sdown verdict.
 
-import type { EventData } from '../model/event.js';
-import type { ServerHealth } from '../state/health.js';
-import { hasLasted, type Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
+import type { EventData } from '../model/event.js';
 import type { Evidence } from '../model/message.js';
-import type { ProbeResult, ServerReport } from '../model/report.js';
 import { measured } from '../model/recent.js';
+import type { ProbeResult, ServerReport } from '../model/report.js';
+import type { ServerHealth } from '../state/health.js';
+import { hasLasted, NEVER, type Clock } from '../state/timers.js';
 
 /** The current time and settings. */
 interface Moment extends Clock {
@@ -14,34 +14,25 @@ interface Moment extends Clock {
   readonly periods: Periods;
 }
 
-/** What else the monitor knows when it evaluates a server. */
+/** What else the monitor knows when it evaluates a server. A watched group knows only the first. */
 export interface HealthContext {
   /** The monitor shares the host with the server: a refusal is proof. */
   readonly isLocalMonitor: boolean;
   /** When the server's local monitor said that its process is gone; null if it does not say so. */
-  readonly provenGoneAtMs: number | null;
+  readonly provenGoneAtMs?: number | null;
   /** The group state says that it is the master and nothing is being changed. */
-  readonly isMaster: boolean;
-  /**
-   * Whether the local monitor has the promises that it needs to unfence the server. `fresh`: it is about to. `old`: it
-   * has had enough time.
-   */
-  readonly lease: 'none' | 'fresh' | 'old';
-  /**
-   * How long its responses usually take, so that a slow network does not make it look silent. Needed only while a
-   * response is missing.
-   */
-  readonly usualMs: number;
-  /**
-   * How long the disks of the voters may delay the first lease: the local monitor unfences nothing before that. Needed
-   * only while the server is fenced.
-   */
-  readonly firstLeaseMs: number;
+  readonly isMaster?: boolean;
+  /** Whether the local monitor has the promises to unfence the server. `fresh`: it is about to. `old`: it has had time. */
+  readonly lease?: 'none' | 'fresh' | 'old';
+  /** How long its responses usually take, so that a slow network does not make it look silent. */
+  readonly usualMs?: number;
+  /** How long the disks of the voters may delay the first lease: the local monitor unfences nothing before that. */
+  readonly firstLeaseMs?: number;
   /** Since when no monitor has heard the local monitor of this master, whose watchdog is armed; otherwise null. */
-  readonly orphanedSinceMs: number | null;
+  readonly orphanedSinceMs?: number | null;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
-  readonly hasLostData: boolean;
-  /** Why the local monitor has abandoned this master; absent or null if it has not. */
+  readonly hasLostData?: boolean;
+  /** Why the local monitor has abandoned this master; null if it has not. */
   readonly abandonment?: Evidence | null;
 }
 
@@ -59,7 +50,6 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.unansweredSinceMs = null;
   health.refusedSinceMs = null;
   health.refusals = 0;
-  health.hasAlertedPeers = false;
   health.isForgotten = false;
   if (result.kind === 'alive') return;
   health.loadingSinceMs = result.kind === 'loading' ? (health.loadingSinceMs ?? now) : null;
@@ -123,23 +113,23 @@ export function forgetSilence(health: ServerHealth, now: number): void {
   health.isForgotten = true;
 }
 
-interface Verdict {
-  readonly evidence: Evidence | null;
-  readonly isDown: boolean;
-}
-
-function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
-  if (isProvenGone(health, from)) return { evidence: 'refused', isDown: true };
-  if (health.refusals > 0) return refusalVerdict(health, from, at);
+function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Pick<ServerHealth, 'evidence' | 'isDown'> {
+  const { provenGoneAtMs, usualMs = 0, firstLeaseMs = 0, orphanedSinceMs = null, abandonment = null } = from;
   const { downAfterMs, rebootAfterMs } = at.config;
-  if (isMissing(health, at, downAfterMs + from.usualMs)) return { evidence: 'silent', isDown: true };
+  // The local monitor's report counts only until the server responds to this monitor again.
+  if ((health.answeredAtMs ?? NEVER) < (provenGoneAtMs ?? NEVER)) return { evidence: 'refused', isDown: true };
+  if (health.refusals > 0) {
+    const isRepeated = health.refusals >= 2 && at.now - (health.refusedSinceMs ?? at.now) >= at.periods.refusalGapMs;
+    const isDown = from.isLocalMonitor || isRepeated || isMissing(health, at, downAfterMs + usualMs);
+    return { evidence: 'refused', isDown };
+  }
+  if (isMissing(health, at, downAfterMs + usualMs)) return { evidence: 'silent', isDown: true };
   // Its watchdog has stopped such a master, and nothing lets it continue.
-  const isOrphaned = hasLasted(at, 'verdict', from.orphanedSinceMs, downAfterMs + from.usualMs);
-  if (isMissing(health, at, suspicionMs(at.config) + from.usualMs)) {
+  const isOrphaned = hasLasted(at, 'verdict', orphanedSinceMs, downAfterMs + usualMs);
+  if (isMissing(health, at, suspicionMs(at.config) + usualMs)) {
     // A master that was down only for lack of a lease is not lost because a response is late.
     return { evidence: 'silent', isDown: isOrphaned || (health.isDown && health.evidence !== 'fenced') };
   }
-  const { abandonment = null } = from;
   if (abandonment !== null) return { evidence: abandonment, isDown: true };
   if (health.loadingSinceMs !== null)
     return { evidence: 'loading', isDown: hasLasted(at, 'verdict', health.loadingSinceMs, rebootAfterMs) };
@@ -147,22 +137,11 @@ function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdi
   if (health.fencedSinceMs !== null) {
     // The local monitor has had the lease and still has not unfenced the server, so the cause lies elsewhere.
     const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
-    const isLasting = hasLasted(at, 'verdict', health.fencedSinceMs, downAfterMs + from.firstLeaseMs);
+    const isLasting = hasLasted(at, 'verdict', health.fencedSinceMs, downAfterMs + firstLeaseMs);
     return { evidence, isDown: isOrphaned || isLasting };
   }
   if (health.mismatchSinceMs === null) return { evidence: null, isDown: false };
   return { evidence: 'role-mismatch', isDown: hasLasted(at, 'verdict', health.mismatchSinceMs, downAfterMs) };
-}
-
-/** The local monitor's report counts only until the server responds to this monitor again. */
-function isProvenGone(health: ServerHealth, from: HealthContext): boolean {
-  return from.provenGoneAtMs !== null && (health.answeredAtMs === null || health.answeredAtMs < from.provenGoneAtMs);
-}
-
-function refusalVerdict(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
-  const lastedMs = at.now - (health.refusedSinceMs ?? at.now);
-  const isProof = from.isLocalMonitor || (health.refusals >= 2 && lastedMs >= at.periods.refusalGapMs);
-  return { evidence: 'refused', isDown: isProof || isMissing(health, at, at.config.downAfterMs + from.usualMs) };
 }
 
 /** How long the server has been unresponsive. */
@@ -175,7 +154,7 @@ export function isMissing(health: ServerHealth, clock: Clock, ms: number): boole
   return hasLasted(clock, 'response', health.unansweredSinceMs ?? health.askedAtMs, ms);
 }
 
-/** The delay after which an unresponsive server is suspect, and peers are asked to probe it. */
+/** The delay after which an unresponsive server is suspect. */
 export function suspicionMs(config: CoreConfig): number {
   return Math.min(100, config.downAfterMs / 4);
 }

@@ -1,12 +1,12 @@
 // Counts the repeated failures of a master, and identifies the servers that are likely to fail as master again.
 
-import type { Streak } from '../state/master.js';
-import { isDue } from '../state/timers.js';
 import type { ServerId } from '../model/ids.js';
-import type { State } from '../state/state.js';
-import { heartbeatOf } from '../members/members.js';
-import { localMonitorOf } from '../kernel/index.js';
 import type { Evidence } from '../model/message.js';
+import { localMonitorOf } from '../kernel/index.js';
+import type { Streak } from '../state/master.js';
+import type { State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { heartbeatOf } from '../members/presence.js';
 
 /** A server that stays healthy for this long has recovered. */
 export const STABLE_MS = 30_000;

@@ -1,12 +1,16 @@
 // Combines the monitors' views of a server into the quorum's verdict (odown).
 
-import { healthOf, viewOf } from '../state/servers.js';
-import { isEnough, localMonitorOf, votersOf, soleVoterOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isLive, isNewlyLinked, quorumOf, isMasterFixed, heartbeatOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
-import { currentPause } from '../maintenance/pause.js';
-import { emitEvent, type State } from '../state/state.js';
+import type { Position } from '../model/report.js';
+import { isEnough, isMember, localMonitorOf, serversOf, soleVoterOf } from '../kernel/index.js';
+import { emitEvent, healthOf, viewOf, type State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { currentPause } from '../maintenance/restrictions.js';
+import { isMasterFixed, quorumOf } from '../members/members.js';
+import { heartbeatOf, isLive, isNewlyLinked, isPresent } from '../members/presence.js';
+import { backPressureMs, positionWaitMs, probePeriodMs, usualMs } from '../links/pace.js';
+import { missingMs } from './detector.js';
 
 export interface SeenView {
   readonly monitor: MonitorId;
@@ -21,6 +25,13 @@ export function viewsOf(state: State, server: ServerId): readonly SeenView[] {
     if (view !== undefined) views.push({ monitor, view });
   }
   return views;
+}
+
+/** How the server's local monitor sees it; null if that monitor is absent. */
+export function localView(state: State, server: ServerId): View | null {
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === state.config.self) return viewOf(state, healthOf(state, server));
+  return heartbeatOf(state, localMonitor)?.views.find((view) => view.server === server) ?? null;
 }
 
 /** The views in an order that is the same on all monitors. */
@@ -38,10 +49,8 @@ export function isSuspected({ view: { evidence } }: { readonly view: View }): bo
 
 /** Whether a quorum considers the server unavailable, and not merely fenced. */
 export function isLost(state: State, views: readonly SeenView[]): boolean {
-  return (
-    views.filter((each) => each.view.isDown && isSuspected(each) && hasSay(state, each.monitor)).length >=
-    quorumOf(state)
-  );
+  const agreeing = views.filter((each) => each.view.isDown && isSuspected(each) && hasSay(state, each.monitor));
+  return agreeing.length >= quorumOf(state);
 }
 
 /** How many monitors that are present consider the server down. */
@@ -51,10 +60,8 @@ export function countAgreeing(state: State, server: ServerId): number {
 
 /** How many voters that are present have a view of the server for which `isSo` is true. */
 export function countViews(state: State, server: ServerId, isSo: (view: View) => boolean): number {
-  const voters = votersOf(state);
-  return viewsOf(state, server).filter(
-    ({ monitor, view }) => isSo(view) && voters.includes(monitor) && hasSay(state, monitor),
-  ).length;
+  const counted = viewsOf(state, server).filter(({ monitor }) => isMember(state, monitor) && hasSay(state, monitor));
+  return counted.filter(({ view }) => isSo(view)).length;
 }
 
 /** Beside a sole voter, the other monitor's views are shown, but decide nothing. */
@@ -74,10 +81,8 @@ export function isReachableByMajority(state: State, server: ServerId): boolean {
  */
 export function mayBeReachableByMajority(state: State, server: ServerId): boolean {
   const reaching = reachingMonitors(state, server);
-  return isEnough(
-    state,
-    (voter) => reaching.has(voter) || isNewlyLinked(state, voter) || isYetToProbe(state, voter, server),
-  );
+  const mayReach = (voter: MonitorId): boolean => isNewlyLinked(state, voter) || isYetToProbe(state, voter, server);
+  return isEnough(state, (voter) => reaching.has(voter) || mayReach(voter));
 }
 
 /** Whether the peer is present, and has had neither a response from the server nor a reason to suspect it. */
@@ -87,9 +92,7 @@ function isYetToProbe(state: State, peer: MonitorId, server: ServerId): boolean 
   return views !== undefined && (view === undefined || (view.role === null && view.evidence === null));
 }
 
-/**
- * Whether the server is unresponsive from here, but reachable by its local monitor, which has only just reconnected.
- */
+/** Whether the server is unresponsive from here, but reachable by its local monitor, which has just reconnected. */
 export function isAboutToAnswer(state: State, server: ServerId): boolean {
   const localMonitor = localMonitorOf(state, server);
   if (localMonitor === null || !isNewlyLinked(state, localMonitor)) return false;
@@ -132,4 +135,46 @@ export function evaluateMaster(state: State): void {
     isPaused: currentPause(state) !== null,
     ...(confirmDelayMs === 0 || isMasterFixed(state) ? {} : { confirmMs: confirmDelayMs }),
   });
+}
+
+/** Whether the server responds now, as far as this monitor can see. */
+export function isReachable(state: State, server: ServerId): boolean {
+  return !healthOf(state, server).isDown && isAnswering(state, server);
+}
+
+/** Whether the server responds, even if it counts as down because of its role or its data. */
+export function isAnswering(state: State, server: ServerId): boolean {
+  const health = healthOf(state, server);
+  if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
+  if (health.report === null || health.answeredAtMs === null) return false;
+  // A sleeping group leaves some servers to their local monitors, and a backlog puts probes off.
+  const delayMs = backPressureMs(state) + state.liveness.load.postponedMs;
+  const sinceMs = Math.max(health.answeredAtMs, state.sleep.roundAtMs) + delayMs;
+  return state.now - sinceMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
+}
+
+/** A report may be stale once a probe has gone unanswered. */
+export function hasFreshReport(state: State, server: ServerId): boolean {
+  return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
+}
+
+/**
+ * Whether every responsive server has reported since `sinceMs`, or the wait for it has timed out. The wait for a server
+ * that has joined since then begins when it joins.
+ */
+export function isSeenSince(state: State, sinceMs: number): boolean {
+  const master = state.record.groupState?.master;
+  return serversOf(state).every((server) => {
+    const { isDown, reportedAtMs, watchedSinceMs } = healthOf(state, server);
+    if (server === master || isDown || (reportedAtMs ?? -1) >= sinceMs) return true;
+    return isDue(state, 'election', Math.max(sinceMs, watchedSinceMs) + positionWaitMs(state));
+  });
+}
+
+/** The high-water marks of the present peers that have the same master, and consider it down. */
+export function peerHighWaterMarks(state: State): readonly Position[] {
+  const master = state.record.groupState?.master;
+  return [...state.peers].flatMap(([monitor, { heartbeat }]) =>
+    isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
+  );
 }

@@ -1,35 +1,27 @@
 // Enforces the lease on the local server: unfences it while the lease is held, and fences it otherwise.
 
-import { healthOf } from '../state/servers.js';
+import type { Action, ActionResult } from '../model/action.js';
+import { isRuleOn } from '../model/config.js';
+import type { ServerId } from '../model/ids.js';
+import { guardedServer, kernel, localMaster, mayUnfence, serversOf, watchdogCommandOf } from '../kernel/index.js';
+import type { WatchdogCommand } from '../kernel/index.js';
+import { isUnusable } from '../state/health.js';
 import { Guard } from '../state/master.js';
-import { isDue } from '../state/timers.js';
-import {
-  localMaster,
-  serversOf,
-  guardedServer,
-  watchdogCommandOf,
-  mayUnfence,
-  kernel,
-  type WatchdogCommand,
-} from '../kernel/index.js';
-import { isDataReplaced } from '../maintenance/restore.js';
-import { isVirtualAddressFree } from './virtual-address.js';
-import { countLinked } from '../master/writable.js';
+import { emit, emitEvent, healthOf, type State } from '../state/state.js';
+import { isDue, NEVER } from '../state/timers.js';
+import { isDataReplaced } from '../maintenance/restrictions.js';
+import { isAwaitingVoters } from '../members/members.js';
+import { maxLateMs } from '../links/pace.js';
 import { awaitsDisarm, isDisarmed, wantsDisarm } from '../lease/disarm.js';
 import { holdsLease, isAcquiringLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
-import type { ServerId } from '../model/ids.js';
-import type { ActionResult } from '../model/action.js';
-import { extended, isRepeated } from '../detection/failures.js';
-import { isAwaitingVoters } from '../members/members.js';
-import { noteResyncs, waivedReplicas, requiredReplicas, unmanagedReplicasOf } from './replica-minimum.js';
-import { maxLateMs } from '../links/pace.js';
-import { isSpared, lastResortFor, shouldAbandon } from '../master/abandonment.js';
 import { forgetSilence } from '../detection/detector.js';
-import { isComparisonDue } from '../data/lost-data.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { emit, emitEvent, type State } from '../state/state.js';
-import { isUnusable } from '../state/health.js';
+import { extended, isRepeated } from '../detection/failures.js';
+import { isComparisonDue } from '../data/high-water-mark.js';
+import { isSpared, lastResortFor, shouldAbandon } from '../master/abandonment.js';
+import { countLinked } from '../master/writable.js';
+import { noteResyncs, requiredReplicas, unmanagedReplicasOf, waivedReplicas } from './replica-minimum.js';
+import { isVirtualAddressFree } from './virtual-address.js';
 
 /** Fence timeouts for a server that is already down: for one last request to refuse writes, and for the escalation. */
 const HUNG = { askMs: 40, timeoutMs: 300 };
@@ -42,23 +34,9 @@ const FORBIDDEN_MS = 2000;
 /** Minimum interval between changes to an unfenced server's required replica count, even after a failed one. */
 const ADJUST_MS = 1000;
 
-/**
- * A local monitor may replace its own master despite its promise, but must first fence it and release its addresses.
- */
+/** A local monitor may replace its own master despite its promise, once it has fenced it and released its addresses. */
 export function isFencedHere(state: State): boolean {
-  return guardedServer(state) !== state.record.groupState?.master || isOutOfServiceHere(state);
-}
-
-/**
- * Whether the leader may replace the master without a new election, although a lease of this epoch may still run. Only
- * the master's local monitor knows that its lease has expired. Other leaders need an election, in which every promise
- * counts.
- */
-export function isOutOfLease(state: State, master: ServerId): boolean {
-  return guardedServer(state) === master && isOutOfServiceHere(state);
-}
-
-function isOutOfServiceHere(state: State): boolean {
+  if (guardedServer(state) !== state.record.groupState?.master) return true;
   return state.fence.state === 'fenced' && isVirtualAddressFree(state);
 }
 
@@ -93,14 +71,8 @@ export function watchdogCommand(state: State): WatchdogCommand | null {
   return watchdogCommandOf(state, holdsLease(state));
 }
 
-interface Guarded {
-  readonly action: 'fence' | 'unfence' | 'wake';
-  readonly server: ServerId;
-  readonly result: ActionResult;
-}
-
 /** Handles the result of a fence, an unfence or a wake. */
-export function onGuarded(state: State, { action, server, result }: Guarded): void {
+export function onGuarded(state: State, action: Action, server: ServerId, result: ActionResult): void {
   const [{ state: before }, isOwn] = [state.fence, server === guardedServer(state)];
   if (action === 'fence') kernel.onFenceResult(state, result.isDone && isOwn);
   if (action === 'unfence') kernel.onUnfenceResult(state, result.isDone && isOwn);
@@ -232,19 +204,13 @@ export function isAdjusted(state: State): boolean {
 }
 
 function maybeFence(state: State, server: ServerId): void {
-  const { guard, fence } = state;
+  const { fence } = state;
   if (fence.state === 'fencing' || (fence.state === 'fenced' && !isKillDue(state, server))) return;
   if (fence.state === 'unknown' && isLeftAlone(state, server)) return;
   if (fence.state === 'unfenced' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
-  const isHarmless = report?.isFenced === true && fence.state === 'unknown' && guard.minReplicas === null;
-  // The first group state may arrive before this run's first fence. If it names another master, this server had no lease.
-  const { groupState } = state.record;
-  const isFirstFence = fence.state === 'unknown' && fence.sinceMs <= state.startedAtMs;
-  const lostFounding = isFirstFence && groupState?.version === 1 && groupState.master !== server;
-  // A server that has been unresponsive this long is unlikely to respond now, so escalate quickly.
   const { askMs, timeoutMs } =
-    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(state) : fenceTimeouts(state, isHarmless || lostFounding);
+    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(state) : fenceTimeouts(state, server);
   // A server that has not responded yet may just be busy, so its clients stay connected until it is down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   kernel.fence(state, { askMs, timeoutMs, keepsClients, lastResort: lastResortFor(state, server) });
@@ -261,8 +227,8 @@ function isKillDue(state: State, server: ServerId): boolean {
 }
 
 /**
- * Doubles the timeout after each failed attempt, up to a few seconds, in case the host is overloaded. A server that
- * nothing else can stop is then given longer to respond, so that the request is waiting for it when it does.
+ * A server that is down is unlikely to respond now. The timeout doubles after each failed attempt, in case the host is
+ * overloaded, and a server that nothing else can stop then gets longer, so that the request is waiting when it responds.
  */
 function hungFenceTimeouts({ guard: { failures }, periods }: State): typeof HUNG {
   const timeoutMs = HUNG.timeoutMs * 2 ** Math.min(4, failures);
@@ -274,15 +240,15 @@ function hungFenceTimeouts({ guard: { failures }, periods }: State): typeof HUNG
 const FIRST_METHOD_FRACTION = 0.45;
 
 /**
- * A fence must complete within the remaining promises, less this monitor's scheduling delay. Two cases get the full
- * `downAfterMs`, so that a slow server is not taken for hung: a server that predates the group state, for which there
- * are no promises, and a harmless server that started fenced and was never unfenced.
+ * A fence must complete within the remaining promises, less this monitor's scheduling delay. No promise depends on a
+ * process that is not the recorded master, or that started fenced, unless this run has unfenced it. Such a process gets
+ * the full `downAfterMs`, so that a slow server is not taken for hung.
  */
-function fenceTimeouts(state: State, mayBeSlow: boolean): { askMs: number; timeoutMs: number } {
-  const { periods, lease, liveness, now, config } = state;
-  if (state.record.groupState === null || mayBeSlow) {
+function fenceTimeouts(state: State, server: ServerId): typeof HUNG {
+  const { periods, lease, liveness, now, config, fence, guard, record } = state;
+  const hasStartedFenced = healthOf(state, server).report?.isFenced === true && guard.minReplicas === null;
+  if (fence.state === 'unknown' && (record.groupState?.master !== server || hasStartedFenced))
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
-  }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
   // No failover waits for the fence of a restore, and escalation would cut off a master whose data is yet to be saved.
   const limitMs = isDataReplaced(state) ? Math.max(periods.fenceLeadMs, leftMs) : periods.fenceLeadMs;
@@ -341,13 +307,11 @@ function maybeRelease(state: State): void {
 
 /** Detects that another program has fenced or unfenced the master. */
 function noteTampering(state: State, server: ServerId): void {
+  const { fence, guard, periods, now } = state;
   const { report, reportedAtMs } = healthOf(state, server);
-  const isSince =
-    reportedAtMs !== null &&
-    reportedAtMs > Math.max(state.fence.sinceMs, state.guard.adjustedAtMs) + state.periods.fenceLeadMs;
-  if (!isSince || report?.role !== 'master') return;
-  const contrary = report.isFenced === true ? 'unfenced' : 'fenced';
-  if (report.isFenced !== null && state.fence.state === contrary) kernel.distrustFence(state, 'unknown', state.now);
+  const isSince = (reportedAtMs ?? NEVER) > Math.max(fence.sinceMs, guard.adjustedAtMs) + periods.fenceLeadMs;
+  if (!isSince || report?.role !== 'master' || report.isFenced === null) return;
+  if (fence.state === (report.isFenced ? 'unfenced' : 'fenced')) kernel.distrustFence(state, 'unknown', now);
 }
 
 /** Detects a restart of the server: whether the new process is fenced is not known yet. */

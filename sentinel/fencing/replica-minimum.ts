@@ -1,12 +1,11 @@
 // How many replicas the master must require for writes. Replicas that are not members do not count. Members that
 // resynchronize may be waived, because that takes minutes with large data, and Redis does not count them meanwhile.
 
-import { healthOf } from '../state/servers.js';
-import { ownRemoval, serversOf, isLocalServer } from '../kernel/index.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo, type ServerReport } from '../model/report.js';
+import { isLocalServer, ownRemoval, serversOf } from '../kernel/index.js';
 import type { ServerHealth } from '../state/health.js';
-import type { State } from '../state/state.js';
+import { healthOf, type State } from '../state/state.js';
 import { minReplicas } from '../members/members.js';
 import { viewsOf } from '../detection/verdict.js';
 

@@ -1,15 +1,13 @@
 // Keeps the virtual addresses on the writable master's host, and on no other.
 
-import { startTimer, isDue, NEVER } from '../state/timers.js';
-import { isLocalServer, localServer, localMaster } from '../kernel/index.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { emit, emitEvent, type State } from '../state/state.js';
-import type { Action } from '../model/action.js';
-import type { VirtualAddressResult } from '../model/input.js';
-import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
-import type { Position } from '../model/report.js';
+import { isRuleOn } from '../model/config.js';
 import { hostOf } from '../model/ids.js';
+import type { InputOf, VirtualAddressResult } from '../model/input.js';
 import type { VirtualAddressNote } from '../model/message.js';
+import { isLocalServer, localMaster, localServer } from '../kernel/index.js';
+import { emit, emitEvent, type State } from '../state/state.js';
+import { isDue, NEVER, startTimer } from '../state/timers.js';
+import { holdsLease, isAcquiringLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
 
 const RELEASE_RETRY_MS = 50;
 
@@ -46,14 +44,19 @@ function noteExpected(state: State): void {
   if (isExpected) emit(state, { kind: 'prepareVirtualAddress' });
 }
 
-/** Handles the result of a claim or release. */
-export function onVirtualAddressMoved(
-  state: State,
-  action: 'claimVirtualAddress' | 'releaseVirtualAddress',
-  result: VirtualAddressResult,
-): void {
+type AddressInput = InputOf<'virtualAddressMoved' | 'virtualAddressWarning' | 'addressConflict' | 'addressRepaired'>;
+
+export function onVirtualAddressInput(state: State, input: AddressInput): void {
+  if (input.kind === 'virtualAddressWarning') return onWarning(state, input.text);
+  if (input.kind === 'virtualAddressMoved')
+    return (input.action === 'claimVirtualAddress' ? onClaimed : onReleased)(state, input.result);
+  state.virtualAddress.incident = { text: input.text, atMs: state.now };
+  state.isHeartbeatDue = true;
+  emitEvent(state, input);
+}
+
+function onReleased(state: State, result: VirtualAddressResult): void {
   const { virtualAddress: address } = state;
-  if (action === 'claimVirtualAddress') return onClaimed(state, result);
   if (address.state !== 'releasing') return;
   if (result.isDone) {
     if (address.untilMs > Number.NEGATIVE_INFINITY) emitEvent(state, { kind: 'addressReleased' });
@@ -62,18 +65,6 @@ export function onVirtualAddressMoved(
   }
   Object.assign(address, { state: 'unknown', retryAtMs: state.now + RELEASE_RETRY_MS });
   noteProblem(state, result.reason);
-}
-
-/** Whether a switchover must wait for this host to release the addresses before it records the new master. */
-export function waitsForVirtualAddress(state: State, action: Action): boolean {
-  const { leadership } = state;
-  const isSwitchover = leadership.state === 'promoting' && leadership.task.kind === 'switchover';
-  return action === 'promote' && isSwitchover && !isVirtualAddressFree(state);
-}
-
-/** The successor is promoted, but the group state must not name it as master yet. */
-export function awaitVirtualAddress(state: State, position: Position | null): void {
-  if (state.leadership.state === 'promoting') state.leadership = { ...state.leadership, promoted: { position } };
 }
 
 /**
@@ -87,13 +78,7 @@ function mayHold(state: State): boolean {
   return record.groupState?.phase !== 'switchover' || BEFORE_PROMOTION.has(leadership.state);
 }
 
-const BEFORE_PROMOTION: ReadonlySet<string> = new Set([
-  'recording',
-  'preparing',
-  'holding',
-  'synchronizing',
-  'demoting',
-]);
+const BEFORE_PROMOTION = new Set(['recording', 'preparing', 'holding', 'synchronizing', 'demoting']);
 
 /** Claims the addresses, and extends the claim whenever the lease has grown by an eighth of its length. */
 function maybeClaim(state: State): void {
@@ -138,24 +123,11 @@ function noteProblem(state: State, reason: string): void {
   emitEvent(state, { kind: 'addressError', text: reason });
 }
 
-/** Records that another machine or program has interfered with an address of this group. */
-export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {
-  state.virtualAddress.incident = { text, atMs: state.now };
-  state.isHeartbeatDue = true;
-  emitEvent(state, { kind, text });
-}
-
-/** An address conflict, or a repaired misconfiguration. */
-interface AddressIncident {
-  readonly kind: 'addressConflict' | 'addressRepaired';
-  readonly text: string;
-}
-
 /**
  * Records a problem that would make the addresses unusable on this host; null clears it. An arbiter does not report it,
  * because it never holds them, and may be on another network.
  */
-export function onVirtualAddressWarning(state: State, text: string | null): void {
+function onWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress.doubt = text;
   state.isHeartbeatDue = true;

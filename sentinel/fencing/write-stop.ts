@@ -1,19 +1,18 @@
 // Diagnoses why clients cannot write to a responsive master.
 
-import { healthOf, stableMaster } from '../state/servers.js';
-import { localMonitorOf, serversOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { heldMs, holdsLease } from '../lease/lease.js';
-import { hasQuorum, isPresent, minReplicas } from '../members/members.js';
-import { unmanagedReplicasOf } from './replica-minimum.js';
-import type { View } from '../model/message.js';
+import type { Heartbeat } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
-import type { State } from '../state/state.js';
-import { isReachable } from '../successor/successor.js';
-import { unfenceFailureOf } from '../detection/failures.js';
-import { isLost, viewsOf } from '../detection/verdict.js';
+import { localMonitorOf, serversOf } from '../kernel/index.js';
+import { healthOf, stableMaster, type State } from '../state/state.js';
+import { hasQuorum, minReplicas } from '../members/members.js';
+import { heartbeatOf, isPresent } from '../members/presence.js';
 import { awaitsDisarm } from '../lease/disarm.js';
+import { heldMs, holdsLease } from '../lease/lease.js';
+import { unfenceFailureOf } from '../detection/failures.js';
+import { isLost, isReachable, localView, viewsOf } from '../detection/verdict.js';
 import { awaitsToken } from './guard.js';
+import { unmanagedReplicasOf } from './replica-minimum.js';
 
 export type WriteStop =
   /** Too few voters grant the lease. */
@@ -33,48 +32,39 @@ export type WriteStop =
 export function writeStop(state: State): WriteStop | null {
   const master = stableMaster(state);
   if (master === null) return null;
-  const localMonitor = localMonitorOf(state, master);
   const views = viewsOf(state, master);
-  const view = (views.find(({ monitor }) => monitor === localMonitor) ?? views.find(hasSeen))?.view;
+  const view = localView(state, master) ?? views.find((each) => each.view.role !== null)?.view;
   if (view?.role !== 'master' || view.evidence === 'refused' || isLost(state, views)) return null;
   if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, master) };
   if (view.refusal !== null) return { cause: view.refusal };
-  const stop = closure(state, master, localMonitor);
+  const stop = closure(state, master, localMonitorOf(state, master));
   return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
 }
 
-function hasSeen({ view }: { readonly view: View }): boolean {
-  return view.role !== null;
-}
-
-/**
- * Why the master is fenced, or null. Its local monitor is authoritative; without one, the master's own report is used.
- */
+/** Why the master is fenced, or null. Without its local monitor, the master's own report is used. */
 function closure(state: State, master: ServerId, localMonitor: MonitorId | null): WriteStop | null {
   if (localMonitor === null || !isPresent(state, localMonitor)) {
     return healthOf(state, master).report?.isFenced === true ? { cause: 'no-lease' } : null;
   }
-  const beat = state.peers.get(localMonitor)?.heartbeat ?? null;
-  const isOwn = localMonitor === state.config.self;
-  if ((isOwn ? heldMs(state) : (beat?.heldMs ?? null)) !== null) return null;
-  const reason = isOwn ? localUnfenceDenial(state) : (beat?.obstacle ?? null);
-  if (reason !== null) return { cause: 'no-permission', reason };
-  const failure = hasQuorum(state) ? unfenceFailureOf(state, master) : null;
-  if (failure !== null) return { cause: 'unfence-failed', reason: failure };
-  return { cause: (isOwn ? isUnfencing(state) : beat?.isUnfencing === true) ? 'unfencing' : 'no-lease' };
+  const word = heartbeatOf(state, localMonitor) ?? fenceReport(state);
+  if (word.heldMs !== null) return null;
+  if (word.obstacle !== null) return { cause: 'no-permission', reason: word.obstacle };
+  const reason = hasQuorum(state) ? unfenceFailureOf(state, master) : null;
+  return reason === null ? { cause: word.isUnfencing ? 'unfencing' : 'no-lease' } : { cause: 'unfence-failed', reason };
+}
+
+/** What this monitor's heartbeats say of the local server's fence. */
+export function fenceReport(state: State): Pick<Heartbeat, 'heldMs' | 'obstacle' | 'isUnfencing'> {
+  const obstacle = state.guard.obstacle?.isForbidden === true ? state.guard.obstacle.reason : null;
+  return { heldMs: heldMs(state), obstacle, isUnfencing: isUnfencing(state) || undefined };
 }
 
 /** Whether the local master has its lease, and waits only for a new group state or for the engine's unfence. */
 export function isUnfencing(state: State): boolean {
-  if (!holdsLease(state)) return false;
+  const { state: fence } = state.fence;
   return (
-    state.fence.state === 'unfencing' || awaitsToken(state) || (state.fence.state !== 'unfenced' && awaitsDisarm(state))
+    holdsLease(state) && (fence === 'unfencing' || awaitsToken(state) || (fence !== 'unfenced' && awaitsDisarm(state)))
   );
-}
-
-/** The permission error that prevents unfencing the local server, or null. */
-export function localUnfenceDenial({ guard: { obstacle } }: State): string | null {
-  return obstacle?.isForbidden === true ? obstacle.reason : null;
 }
 
 /** The master's own count of replicas; if that is unknown, the replicas that respond and report a link to it. */

@@ -1,12 +1,11 @@
 // Keeps the record on disk, and keeps a monitor from voting while its record is missing, stale or unwritable.
 
 import { promiseMs } from '../model/config.js';
-import { compareGroupStates } from '../model/group-state.js';
+import { compareGroupStates, type DurableRecord } from '../model/group-state.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import type { Heartbeat } from '../model/message.js';
-import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, peersNeededToRecover } from '../model/quorum.js';
-import type { DurableRecord } from '../model/record.js';
+import type { MuteCause } from '../model/request.js';
 import { isMember, votersOf } from './electorate.js';
 import type { Kernel, KernelView } from './state.js';
 
@@ -35,10 +34,6 @@ export function persist(kernel: Kernel): void {
   if (kernel.isRecovering) return;
   kernel.writing = kernel.record;
   kernel.effects.push({ kind: 'persist', record: kernel.record });
-}
-
-export function saveAnnotations(kernel: Kernel, annotations: Annotations): void {
-  save(kernel, annotations);
 }
 
 /** The annotations reach the disk with the next record. */

@@ -1,9 +1,9 @@
 // Who decides, what makes a majority, and which monitor is local to a server.
 
+import { isRuleOn } from '../model/config.js';
 import type { Former } from '../model/group-state.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import { votesNeeded } from '../model/quorum.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import type { KernelView, LocalMonitorCache } from './state.js';
 
 /** Every server of the group, in the order of the group state. */

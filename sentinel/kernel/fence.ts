@@ -2,8 +2,8 @@
 // the lease ends, unless a majority has stored that it has none.
 
 import type { ServerAction } from '../model/action.js';
+import { isRuleOn } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import { guardedServer, localMaster } from './electorate.js';
 import { hasLease } from './lease.js';
 import { isCommitted } from './register.js';

@@ -1,8 +1,7 @@
 // What every transition must preserve, whatever the policy has proposed. The checks run in production too.
 
-import { compareGroupStates } from '../model/group-state.js';
+import { compareGroupStates, type DurableRecord } from '../model/group-state.js';
 import { invariant } from '../model/invariant.js';
-import type { DurableRecord } from '../model/record.js';
 import { hasLease } from './lease.js';
 import { holderOf } from './promises.js';
 import type { Fence, Given, Kernel, KernelView } from './state.js';

@@ -1,9 +1,8 @@
 // The holder's side of a lease: the master's local monitor asks for promises, and counts them on its own clock.
 
-import type { LeaseLength } from '../model/config.js';
+import { isRuleOn, type LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LeaseRequest, Message } from '../model/message.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import { electorates, isMember, localMaster, neededOf } from './electorate.js';
 import { standingOf } from './links.js';
 import { canPromise, extendPromise, noteLength, promise, stopRenewing } from './promises.js';
@@ -38,17 +37,15 @@ export function requestLease(kernel: Kernel, seq: number, length: LeaseLength): 
   return grantedBy.length === 0 ? { lengthMs: promiseMs } : { lengthMs: promiseMs, grantedBy };
 }
 
-/** Returns the length that the voter has granted; null if the reply does not count. */
-export function onLeased(kernel: Kernel, from: MonitorId, { seq, withdrawals }: Leased): number | null {
+export function onLeased(kernel: Kernel, from: MonitorId, { seq, withdrawals }: Leased): void {
   const { lease } = kernel;
   const asked = lease.asked.get(seq);
-  if (asked === undefined || !isMember(kernel, from) || localMaster(kernel) === null) return null;
+  if (asked === undefined || !isMember(kernel, from) || localMaster(kernel) === null) return;
   const { atMs, lengthMs, usableMs } = asked;
   notePromise(kernel, from, atMs + usableMs);
   const standing = withdrawals === undefined || lease.request === null ? null : standingOf(kernel, from, withdrawals);
   if (standing !== null) lease.grants.set(from, { standing, lengthMs, usableMs });
   countLease(kernel);
-  return lengthMs;
 }
 
 type Leased = Extract<Message, { kind: 'leased' }>;

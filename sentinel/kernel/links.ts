@@ -1,9 +1,9 @@
 // One heartbeat per link, whatever the number of groups. Its acknowledgement renews every grant that the voter has not
 // withdrawn, and each message counts the withdrawals, so that a lost one is noticed.
 
+import { isRuleOn } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage } from '../model/message.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import { send, type Kernel, type Link, type Links, type Standing } from './state.js';
 
 /** The numbers start at the Unix time in ms, so that a late acknowledgement to an earlier run cannot match. */

@@ -2,7 +2,7 @@
 // effects start immediately, in order.
 
 import type { Effect } from '../model/effect.js';
-import type { DurableRecord } from '../model/record.js';
+import type { DurableRecord } from '../model/group-state.js';
 
 export type OutgoingEffect = Exclude<Effect, { readonly kind: 'persist' }>;
 

@@ -1,11 +1,10 @@
 // The voter's side of a lease: a promise to one local monitor at a time, not to vote for any other.
 
-import { promiseMs } from '../model/config.js';
+import { isRuleOn, promiseMs } from '../model/config.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Heartbeat } from '../model/message.js';
-import type { VoteRefusal } from '../model/outcome.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import type { VoteRefusal } from '../model/request.js';
 import { save } from './disk.js';
 import { isMember, isSameElectorate, localMonitorOf } from './electorate.js';
 import { withdraw } from './links.js';

@@ -1,10 +1,10 @@
 // The replicated register that holds the group state. Only a leader writes it, by compare-and-set on its version, and the
 // master in it changes only when the old one is known to have stopped.
 
+import { isRuleOn } from '../model/config.js';
 import { compareGroupStates, forcedTarget, isWellFormed, type GroupState } from '../model/group-state.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Heartbeat, Written } from '../model/message.js';
-import { isRuleOn } from '../model/switchable-rules.js';
 import { save, whyMuted, type Annotations } from './disk.js';
 import {
   configuredQuorum,

@@ -2,11 +2,10 @@
 
 import { promiseMs, type CoreConfig } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
-import type { GroupState } from '../model/group-state.js';
+import { EMPTY_RECORD, type DurableRecord, type GroupState } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Message } from '../model/message.js';
-import type { MuteCause } from '../model/outcome.js';
-import { EMPTY_RECORD, type DurableRecord } from '../model/record.js';
+import type { MuteCause } from '../model/request.js';
 
 /** Plain data, so it can be copied and compared. Times are monotonic ms. */
 export interface Kernel {

@@ -3,14 +3,14 @@
 
 import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage } from '../model/message.js';
+import { transition } from './invariants.js';
+import type { Links, LinksView, StandingView } from './state.js';
 import * as disk from './disk.js';
 import * as fences from './fence.js';
-import { transition } from './invariants.js';
 import * as lease from './lease.js';
 import * as links from './links.js';
 import * as promises from './promises.js';
 import * as register from './register.js';
-import type { KernelView, Links, LinksView, StandingView } from './state.js';
 import * as votes from './votes.js';
 
 // Facts. The policy passes each on as it has received it, or not at all.
@@ -27,16 +27,14 @@ export const onHeartbeat = transition(register.onHeartbeat);
 export const onStopped = transition(register.onStopped);
 export const onLeased = transition(lease.onLeased);
 export const onRelease = transition(promises.onRelease);
-export const standingOf: (view: KernelView, peer: MonitorId, count: number) => StandingView | null = transition(
-  links.standingOf,
-);
+export const standingOf = transition<[MonitorId, number], StandingView | null>(links.standingOf);
 export const onFenceResult = transition(fences.onFenceResult);
 export const onUnfenceResult = transition(fences.onUnfenceResult);
 export const onExited = transition(fences.onExited);
 
 // Proposals. The kernel refuses those that are unsafe.
 export const annotate = transition(disk.annotate);
-export const saveAnnotations = transition(disk.saveAnnotations);
+export const saveAnnotations = transition<[disk.Annotations], void>(disk.save);
 export const persist = transition(disk.persist);
 export const distrustRecord = transition(disk.distrustRecord);
 export const campaign = transition(votes.campaign);

@@ -1,10 +1,10 @@
 // Elections. An epoch has at most one leader, and no monitor but the holder of a lease is elected while it runs.
 
+import { isRuleOn } from '../model/config.js';
 import { compareGroupStates } from '../model/group-state.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
-import type { VoteRefusal } from '../model/outcome.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import type { VoteRefusal } from '../model/request.js';
 import { save, whyMuted } from './disk.js';
 import { electorates, guardedServer, isEnough, isMember, isSameElectorate } from './electorate.js';
 import { endRenewal, extendPromise, freeAtMs, leaseForbids } from './promises.js';

@@ -1,17 +1,16 @@
 // Delays a removal from a synchronous group until enough remaining replicas have every acknowledged write.
 
-import { masterHealth, positionOf } from '../state/servers.js';
-import { afterChange } from '../members/membership.js';
-import { serversOf } from '../kernel/index.js';
-import { acknowledgementsOf } from '../synchronous/acknowledgements.js';
-import { isReachable } from '../successor/successor.js';
+import { isRuleOn } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
-import type { Outcome } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import type { Outcome } from '../model/request.js';
+import { serversOf } from '../kernel/index.js';
 import type { Underway, Update } from '../state/leadership.js';
-import type { PendingRequest, State } from '../state/state.js';
+import { hurry, masterHealth, positionOf, type PendingRequest, type State } from '../state/state.js';
+import { afterChange } from '../members/membership.js';
+import { isReachable } from '../detection/verdict.js';
+import { acknowledgementsOf } from '../synchronous/acknowledgements.js';
 
 /** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
 export const REMOVAL_TIMEOUT_MS = 5000;
@@ -46,7 +45,7 @@ export function whyNotCaughtUp(state: State, request: PendingRequest): Outcome |
   const server = change.kind === 'remove' ? leavingServer(state, afterChange(state, change).order) : null;
   if (server === null) return null;
   request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
-  probeOften(state);
+  hurry(state, serversOf(state), PROBE_MS);
   return shortfall(state, server, request.mark);
 }
 
@@ -55,7 +54,7 @@ export function maybeMarkRemoval(state: State, leadership: Underway<Update>): Un
   const { task, sinceMs } = leadership;
   const server = leavingServer(state);
   if (server === null) return leadership;
-  probeOften(state);
+  hurry(state, serversOf(state), PROBE_MS);
   const report = masterReportSince(state, sinceMs);
   if (task.mark !== undefined || report?.acknowledgers?.includes(server) !== false || report.position === null)
     return leadership;
@@ -85,10 +84,4 @@ function shortfall(state: State, server: ServerId, mark: Position | null): Outco
 function masterReportSince(state: State, sinceMs: number): ServerReport | null {
   const { report = null, reportedAtMs = null } = masterHealth(state) ?? {};
   return report?.role === 'master' && reportedAtMs !== null && reportedAtMs > sinceMs ? report : null;
-}
-
-function probeOften(state: State): void {
-  for (const health of state.serverHealth.values()) {
-    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + PROBE_MS);
-  }
 }

@@ -1,38 +1,30 @@
 // Drives the leadership state machine: derives events from the current state, timeouts and action results.
 
-import { healthOf } from '../state/servers.js';
-import { isDue } from '../state/timers.js';
-import { haveVotersChanged, isMember, serversOf, isCommitted, whyMuted } from '../kernel/index.js';
-import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
-import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
-import {
-  isChangingMembers,
-  isExecuting,
-  type Campaigning,
-  type Leadership,
-  type Looking,
-  type Underway,
-  type Write,
-} from '../state/leadership.js';
-import { isWinning, tally } from '../consensus/election.js';
-import { REMOVAL_TIMEOUT_MS, maybeMarkRemoval, whyNotRemovable } from './data-quorum.js';
-import { confirmByMs, needsFenceProof } from './promotion.js';
-import { highestKnown } from '../consensus/epoch-check.js';
+import type { Action, ActionResult } from '../model/action.js';
 import { promiseMs } from '../model/config.js';
-import { fire, type LeadershipEvent } from './transitions.js';
-import { awaitedAction } from './underway.js';
-import { ANNOUNCE_TIMEOUT_MS, isLocalMonitorUnfencing, isMasterWritable } from '../master/writable.js';
-import { catchUpByMs, maybeMark, hasReachedMark, type SwitchingOver } from './switchover.js';
-import { maxLengthMs } from '../lease/lease-length.js';
-import { canPromote } from '../members/members.js';
-import { electionMs, writeMs } from '../links/pace.js';
-import { isBeingStored } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
-import type { RefusedVote } from '../model/outcome.js';
+import type { AbortCause } from '../model/request.js';
+import { haveVotersChanged, isCommitted, isMember, kernel, serversOf, whyMuted } from '../kernel/index.js';
+import { isChangingMembers, isExecuting } from '../state/leadership.js';
+import type { Campaigning, Leadership, Looking, Underway, Write } from '../state/leadership.js';
+import { healthOf, hurry, stableMaster, type State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { canPromote, isAttended } from '../members/members.js';
+import { electionMs, writeMs } from '../links/pace.js';
+import { maxLengthMs } from '../lease/lease.js';
 import { hasLostWrites } from '../successor/successor.js';
-import type { State } from '../state/state.js';
+import { ANNOUNCE_TIMEOUT_MS, isMasterWritable, isUnfenced } from '../master/writable.js';
 import { probeSoon } from '../probes/probe.js';
-import type { Action } from '../model/action.js';
+import { isVirtualAddressFree } from '../fencing/virtual-address.js';
+import { causeToLead, isCampaignDue } from '../consensus/candidacy.js';
+import { isWinning, tally } from '../consensus/election.js';
+import { highestKnown } from '../consensus/epoch-check.js';
+import { isBeingStored } from '../consensus/group-state-write.js';
+import { maybeMarkRemoval, REMOVAL_TIMEOUT_MS, whyNotRemovable } from './data-quorum.js';
+import { confirmByMs, needsFenceProof } from './promotion.js';
+import { catchUpByMs, hasReachedMark, maybeMark, type SwitchingOver } from './switchover.js';
+import { fire, type LeadershipEvent } from './transitions.js';
+import { isAwaited } from './underway.js';
 
 /** Guards against an infinite loop within one step. */
 const MAX_TRANSITIONS = 12;
@@ -86,15 +78,8 @@ function whileCampaigning(state: State, leadership: Campaigning): LeadershipEven
   if (haveVotersChanged(state)) return { kind: 'deposed' };
   const result = tally(state, leadership);
   if (result === 'won') return { kind: 'elected' };
-  if (result === 'lost') return { kind: 'notElected', refusals: refusedVotes(leadership) };
-  if (!isDue(state, 'election', leadership.askedAtMs + electionMs(state))) return null;
-  return isWinning(state, leadership)
-    ? { kind: 'resendDue' }
-    : { kind: 'notElected', refusals: refusedVotes(leadership) };
-}
-
-function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {
-  return [...votes].flatMap(([voter, { refusal }]) => (refusal === null ? [] : [{ voter, refusal }]));
+  if (result === 'open' && !isDue(state, 'election', leadership.askedAtMs + electionMs(state))) return null;
+  return { kind: result === 'open' && isWinning(state, leadership) ? 'resendDue' : 'notElected' };
 }
 
 function whileUnderway(state: State, leadership: Underway): LeadershipEvent | null {
@@ -130,7 +115,7 @@ function whileCatchingUp(state: State, leadership: SwitchingOver): LeadershipEve
   }
   // If the master has restarted empty, the replicas are about to lose their data too.
   if (state.isOdown) return { kind: 'failed', abortCause: { kind: 'masterLost' } };
-  hurry(state, [former, target]);
+  hurry(state, [former, target], catchUpProbeMs(state));
   return null;
 }
 
@@ -139,7 +124,7 @@ function whileActivating(state: State, leadership: Underway): LeadershipEvent | 
   if (isDue(state, 'task', leadership.sinceMs + ANNOUNCE_TIMEOUT_MS)) return { kind: 'timeout' };
   // Probes would only slow down the local monitor while it unfences the master.
   const servers = serversOf(state).filter((server) => !healthOf(state, server).isDown);
-  if (!isLocalMonitorUnfencing(state)) hurry(state, servers);
+  if (isUnfenced(state) || !isAttended(state, stableMaster(state))) hurry(state, servers, catchUpProbeMs(state));
   return null;
 }
 
@@ -175,27 +160,36 @@ function longestLeaseMs(state: State): number {
   return Math.min(maxLengthMs(config), Math.max(promiseMs(config), record.longestLeaseMs, ...reported));
 }
 
-/** Probes the servers back to back, unless other work is waiting. */
-function hurry(state: State, servers: readonly ServerId[]): void {
-  const gapMs = state.periods.catchUpProbeMs + state.liveness.load.backlogMs / 4;
-  for (const server of servers) {
-    const health = healthOf(state, server);
-    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + gapMs);
-  }
+/** The gap between probes that run back to back, unless other work is waiting. */
+function catchUpProbeMs({ periods, liveness }: State): number {
+  return periods.catchUpProbeMs + liveness.load.backlogMs / 4;
+}
+
+/** Handles the result of a leader's action, wherever it was performed. */
+export function onActionEnded(state: State, action: Action, server: ServerId, result: ActionResult): void {
+  if (!result.isDone) return failAction(state, action, server, { kind: 'actionFailed', reason: result.reason });
+  if (action === 'follow' || action === 'powerOff') kernel.onStopped(state, server);
+  if (action === 'follow') healthOf(state, server).isMadeReplica = true;
+  endAction(state, action, server, { kind: 'done', position: result.position });
+}
+
+export function failAction(state: State, action: Action, server: ServerId, abortCause: AbortCause): void {
+  endAction(state, action, server, { kind: 'failed', abortCause });
 }
 
 type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
 
 /** Advances the state machine if the leader is waiting for this action. */
-export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
-  const awaited = awaitedAction(state);
-  if (awaited?.action !== action || awaited.server !== server) return;
+function endAction(state: State, action: Action, server: ServerId, end: End): void {
+  if (!isAwaited(state, action, server)) return;
   if ('epoch' in state.leadership && isDeposed(state, state.leadership)) return;
-  if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
+  const { leadership } = state;
+  const isPromoted = end.kind === 'done' && action === 'promote';
+  if (isPromoted && hasLostWrites(state, server, end.position))
     fire(state, { kind: 'failed', abortCause: { kind: 'notPromoted', server } });
-    return probeSoon(state, server);
-  }
-  if (end.kind === 'done' && waitsForVirtualAddress(state, action)) return awaitVirtualAddress(state, end.position);
-  fire(state, end);
+  // The group state must not name the successor while the old master's host has the virtual addresses.
+  else if (isPromoted && isExecuting(leadership, 'switchover') && !isVirtualAddressFree(state))
+    return void (state.leadership = { ...leadership, promoted: { position: end.position } });
+  else fire(state, end);
   probeSoon(state, server);
 }

@@ -3,38 +3,28 @@
 // The promotion waits for a proof of the fence where the end of the lease is none: the watchdog is disarmed, or the
 // operator has set up power fencing. The proof is the word of the local monitor, or a host that is powered off.
 
-import { healthOf, positionOf } from '../state/servers.js';
-import { soleVoterOf, kernel, serversOf } from '../kernel/index.js';
-import {
-  isExecuting,
-  type Leadership,
-  type Task,
-  type Idle,
-  type Leading,
-  type Underway,
-  type Failover,
-  type Switchover,
-} from '../state/leadership.js';
-import { rollBack } from './switchover.js';
-import { begin } from './tasks.js';
-import { noteSuccess, backOffAfterFailure, leaderTimeoutMs } from '../links/pace.js';
+import { isRuleOn } from '../model/config.js';
+import type { FailoverSummary } from '../model/event.js';
 import type { ServerId } from '../model/ids.js';
-import type { AbortCause } from '../model/outcome.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
-import { finishRequests } from './outcomes.js';
-import { emit, emitEvent, type State } from '../state/state.js';
-import { leasableMaster, noteFailedFailover } from '../master/abandonment.js';
-import { chooseSuccessor, isSeenPromoted } from '../successor/successor.js';
-import { proceed, proceedPromoting, commit, giveUp } from './underway.js';
-import { maybeReportLoss } from '../data/high-water-mark.js';
-import { probeNow, withKnownAncestors } from '../probes/probe.js';
-import type { FailoverSummary } from '../model/event.js';
-import { neededWitnesses, isFenceReported } from '../synchronous/witnesses.js';
-import { wantedSoleVoter, isAttended } from '../members/members.js';
-import { masterNotStopped } from '../successor/force.js';
+import type { AbortCause } from '../model/request.js';
+import { kernel, serversOf, soleVoterOf } from '../kernel/index.js';
+import { isExecuting } from '../state/leadership.js';
+import type { Failover, Idle, Leadership, Leading, Switchover, Task, Underway } from '../state/leadership.js';
+import { emit, emitEvent, healthOf, positionOf, type State } from '../state/state.js';
+import { isAttended, wantedSoleVoter } from '../members/members.js';
+import { backOffAfterFailure, leaderTimeoutMs } from '../links/pace.js';
 import { isDisarmed } from '../lease/disarm.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { isFenceReported, neededWitnesses } from '../synchronous/witnesses.js';
+import { masterNotStopped } from '../successor/force.js';
+import { chooseSuccessor, isSeenPromoted } from '../successor/successor.js';
+import { reportLoss } from '../data/high-water-mark.js';
+import { leasableMaster, noteFailedFailover } from '../master/abandonment.js';
+import { probeNow, withKnownAncestors } from '../probes/probe.js';
+import { rollBack } from './switchover.js';
+import { begin } from './tasks.js';
+import { commit, endRequests, giveUp, outcomeOf, proceed, proceedPromoting } from './underway.js';
 
 /** Maximum promotion attempts per server, as long as it is not down. */
 const TRIES = 2;
@@ -62,8 +52,10 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
   const before = positionOf(state, target);
   const isSame = before !== null && position !== null && sharedLineage(before, position) !== null;
   if (task.kind === 'failover') {
-    includeSource(state, task.source);
-    maybeReportLoss(state, target, [position, isSame ? before : null]);
+    // A replica may have writes beyond the high-water mark. Those that the successor could not fetch are a loss too.
+    const known = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
+    const mark = furthest(known, task.source === undefined ? null : positionOf(state, task.source));
+    reportLoss(state, target, [position, isSame ? before : null], mark);
   }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
   // A leader that resumes a promotion does not know whether its predecessor named a source.
@@ -73,13 +65,6 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
   kernel.annotate(state, { highWaterMark: position });
   state.votedHighWaterMark = null;
   return settling;
-}
-
-/** A replica may have writes beyond the high-water mark. Those that the successor could not fetch are a loss too. */
-function includeSource(state: State, source: ServerId | undefined): void {
-  if (source === undefined) return;
-  const known = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
-  state.votedHighWaterMark = { highWaterMark: furthest(known, positionOf(state, source)) };
 }
 
 /**
@@ -119,9 +104,9 @@ export function finish(state: State, leadership: Underway): Leading {
   if (task.kind === 'rollback') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
   // A failed automatic switchover is retried with backoff.
   if (task.kind === 'rollback' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
-  else noteSuccess(state);
+  else state.pace.failures = 0;
   releaseWriters(state, task);
-  finishRequests(state, task);
+  endRequests(state, outcomeOf(state, task));
   probeNow(state);
   return { state: 'leading', epoch: leadership.epoch, sinceMs: state.now };
 }

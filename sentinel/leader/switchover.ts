@@ -6,21 +6,20 @@
 // Every step before the demotion is reversible. After it the old master accepts no writes, so the successor has every
 // acknowledged write.
 
-import { healthOf } from '../state/servers.js';
-import type { ServerId } from '../model/ids.js';
-import type { Idle, Underway, Rollback, Switchover } from '../state/leadership.js';
-import { isOutOfLease } from '../fencing/guard.js';
-import { begin, lostMasterTask } from './tasks.js';
-import { isAttended } from '../members/members.js';
-import { actionTimeoutMs, catchUpMs, backOffAfterFailure } from '../links/pace.js';
 import { reachIn } from '../model/position.js';
-import type { AbortCause } from '../model/outcome.js';
-import type { Position, ServerReport } from '../model/report.js';
-import { endRequests } from './outcomes.js';
-import { emit, emitEvent, type State } from '../state/state.js';
+import type { Position } from '../model/report.js';
+import type { AbortCause } from '../model/request.js';
+import { guardedServer } from '../kernel/index.js';
+import type { Idle, Rollback, Switchover, Underway } from '../state/leadership.js';
+import { emit, emitEvent, healthOf, reportSince, type State } from '../state/state.js';
+import { isAttended } from '../members/members.js';
+import { actionTimeoutMs, catchUpMs } from '../links/pace.js';
+import { hasFreshReport } from '../detection/verdict.js';
+import { canServe, chooseSuccessor } from '../successor/successor.js';
 import { strandedMaster } from '../master/abandonment.js';
-import { canServe, chooseSuccessor, hasFreshReport } from '../successor/successor.js';
-import { emitPromote, proceed, proceedPromoting, commit, giveUp } from './underway.js';
+import { isFencedHere } from '../fencing/guard.js';
+import { begin, lostMasterTask } from './tasks.js';
+import { commit, emitPromote, giveUp, proceed, proceedPromoting, stepDown } from './underway.js';
 
 export type SwitchingOver = Underway<Switchover>;
 
@@ -37,11 +36,6 @@ export function hasReachedMark(state: State, { task: { target, mark }, sinceMs }
   if (report === null || mark === undefined) return false;
   if (mark === null || report.position === null) return report.upstream?.isLinked === true;
   return (reachIn(mark, report.position) ?? -1) >= mark.offset;
-}
-
-function reportSince(state: State, server: ServerId, sinceMs: number): ServerReport | null {
-  const { report, reportedAtMs } = healthOf(state, server);
-  return reportedAtMs !== null && reportedAtMs >= sinceMs ? report : null;
 }
 
 /** Holds the master's writes. The hold outlasts a switchover, but expires, so that writers go on if the leader dies. */
@@ -83,12 +77,8 @@ export function rollBackLate(state: State, leadership: SwitchingOver): Underway 
 }
 
 /** Restores the old master. It may already have been demoted, so it is promoted first. */
-export function rollBack(
-  state: State,
-  leadership: SwitchingOver,
-  { abortCause }: { abortCause: AbortCause },
-): Underway {
-  const { former, target, request } = leadership.task;
+export function rollBack(state: State, leadership: SwitchingOver, event: { abortCause: AbortCause }): Underway {
+  const [{ former, target, request }, { abortCause }] = [leadership.task, event];
   emitEvent(state, { kind: 'switchoverRolledBack', server: target, abortCause });
   emitPromote(state, former);
   return proceed(state, leadership, 'reverting', { kind: 'rollback', target: former, abortCause, request });
@@ -108,7 +98,8 @@ export function onRollbackFailed(state: State, leadership: Underway<Rollback>): 
   const { target: former, request } = leadership.task;
   const isUnchanged = !isAttended(state, former) && canServe(state, former) && hasFreshReport(state, former);
   if (isUnchanged || strandedMaster(state) === former) return onRolledBack(state, leadership);
-  if (!isOutOfLease(state, former)) return retryRollback(state, leadership);
+  // A lease of this epoch may still run. Only its holder knows that it does not; another leader needs an election.
+  if (guardedServer(state) !== former || !isFencedHere(state)) return retryRollback(state, leadership);
   const target = chooseSuccessor(state, []);
   if (target !== null) return begin(state, leadership, { ...lostMasterTask(target, request), cause: 'resumed' });
   emitEvent(state, { kind: 'noSuccessor' });
@@ -130,7 +121,6 @@ function retryRollback(state: State, leadership: Underway<Rollback>): Underway |
     return { ...leadership, task: { ...task, failures } };
   }
   emitEvent(state, { kind: 'rollbackFailed', epoch, former: task.target });
-  endRequests(state, { kind: 'rollbackTimeout', master: task.target });
-  if (!healthOf(state, task.target).isDown) backOffAfterFailure(state, state.periods.retryMs);
-  return { state: 'idle' };
+  const outcome = { kind: 'rollbackTimeout', master: task.target } as const;
+  return healthOf(state, task.target).isDown ? stepDown(state, outcome) : giveUp(state, outcome);
 }

@@ -1,46 +1,43 @@
 // Chooses a new leader's task: an unfinished change, a failover, or an operator's request.
 
-import { healthOf, positionOf, masterHealth } from '../state/servers.js';
-import { conflictOf, endRequests } from './outcomes.js';
-import type { Outcome } from '../model/outcome.js';
-import { serversOf, currentVoters, isSameElectorate, kernel } from '../kernel/index.js';
-import type {
-  Campaigning,
-  Leadership,
-  Task,
-  Leading,
-  Underway,
-  Failover,
-  Rollback,
-  Amendments,
-  Update,
-  Intent,
-} from '../state/leadership.js';
-import { isFencedHere } from '../fencing/guard.js';
+import { forcedTarget, isAtRest, type Amendment, type Membership } from '../model/group-state.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import { afterChange } from '../members/membership.js';
 import { furthest, sharedLineage } from '../model/position.js';
-import { soleObserver, leasableMaster } from '../master/abandonment.js';
-import type { Change } from '../model/request.js';
-import { nextGroupState, startWrite } from '../consensus/group-state-write.js';
-import { dueAmendments } from '../consensus/candidacy.js';
-import { isFailoverAllowed } from '../master/confirmation.js';
-import { leavingServer } from './data-quorum.js';
-import { emitEvent, type State } from '../state/state.js';
+import type { Change, Outcome } from '../model/request.js';
+import { currentVoters, isSameElectorate, kernel, serversOf } from '../kernel/index.js';
+import type {
+  Amendments,
+  Campaigning,
+  Failover,
+  Intent,
+  Leadership,
+  Leading,
+  Rollback,
+  Task,
+  Underway,
+  Update,
+} from '../state/leadership.js';
+import { emitEvent, healthOf, masterHealth, positionOf, type State } from '../state/state.js';
+import { currentPause, unchangedPause } from '../maintenance/restrictions.js';
+import { afterChange } from '../members/membership.js';
+import { masterDown, noReplica } from '../successor/force.js';
+import { isRefusing } from '../successor/selection.js';
 import {
+  autoSwitchover,
   canServe,
   chooseSuccessor,
   isSeenPromoted,
   presentMaster,
-  autoSwitchover,
   soleMaster,
   whyUnfit,
 } from '../successor/successor.js';
-import { masterDown, noReplica } from '../successor/force.js';
-import { currentPause, unchangedPause } from '../maintenance/pause.js';
-import { forcedTarget, isAtRest, type Amendment, type Membership } from '../model/group-state.js';
-import { emitPromote } from './underway.js';
-import { isRefusing } from '../successor/selection.js';
+import { leasableMaster, soleObserver } from '../master/abandonment.js';
+import { isFailoverAllowed } from '../master/confirmation.js';
+import { isFencedHere } from '../fencing/guard.js';
+import { dueAmendments } from '../consensus/candidacy.js';
+import { nextGroupState, startWrite } from '../consensus/group-state-write.js';
+import { leavingServer } from './data-quorum.js';
+import { conflictOf, emitPromote, endRequests } from './underway.js';
 
 /** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */
 export function onElected(state: State, leadership: Campaigning): Leadership {

@@ -1,65 +1,61 @@
 // The transition table of the leadership state machine. docs/internals/failover.md is generated from it.
 
-import { holdsLease } from '../lease/lease.js';
+import type { Position } from '../model/report.js';
+import type { AbortCause } from '../model/request.js';
 import { isCommitted } from '../kernel/index.js';
-import { highestKnown } from '../consensus/epoch-check.js';
-import {
-  isChangingMembers,
-  isExecuting,
-  type Campaigning,
-  type Cause,
-  type Leadership,
-  type LeadershipState,
-  type Idle,
-  type Leading,
-  type Looking,
-  type Underway,
-  type Task,
-  type Failover,
-  type Rollback,
-  type Switchover,
+import { isChangingMembers, isExecuting } from '../state/leadership.js';
+import type {
+  Campaigning,
+  Cause,
+  Failover,
+  Idle,
+  Leadership,
+  LeadershipState,
+  Leading,
+  Looking,
+  Rollback,
+  Switchover,
+  Task,
+  Underway,
 } from '../state/leadership.js';
-import { requestVotes, campaign } from '../consensus/election.js';
-import {
-  demote,
-  rollBack,
-  rollBackLate,
-  hold,
-  onDemoted,
-  onHeld,
-  onRolledBack,
-  onRollbackFailed,
-} from './switchover.js';
-import { begin, beginAmendment, beginRequested, onElected, update } from './tasks.js';
+import { emitEvent, isUnderway, sendHeartbeatSoon, type State } from '../state/state.js';
+import { holdsLease } from '../lease/lease.js';
+import { probeNow } from '../probes/probe.js';
+import { backoffAfterDefeatMs, promisesLeftMs } from '../consensus/candidacy.js';
+import { campaign, requestVotes } from '../consensus/election.js';
+import { highestKnown } from '../consensus/epoch-check.js';
+import { resendWrite } from '../consensus/group-state-write.js';
+import { whyNotRemovable } from './data-quorum.js';
 import {
   afterRecording,
   awaitActivation,
   finish,
-  onPromoted,
-  onPromotionFailed,
   onFenceUnconfirmed,
   onPoweredOff,
   onPowerFenceFailed,
+  onPromoted,
+  onPromotionFailed,
 } from './promotion.js';
-import { proceedPromoting } from './underway.js';
-import { backOffAfterFailure } from '../links/pace.js';
-import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
-import { whyNotRemovable } from './data-quorum.js';
-import { resendWrite } from '../consensus/group-state-write.js';
-import type { RefusedVote, AbortCause } from '../model/outcome.js';
-import type { Position } from '../model/report.js';
-import { endRequests, postponeRequests } from './outcomes.js';
-import { sendHeartbeatSoon, emitEvent, type State } from '../state/state.js';
-import { probeNow } from '../probes/probe.js';
+import {
+  demote,
+  hold,
+  onDemoted,
+  onHeld,
+  onRollbackFailed,
+  onRolledBack,
+  rollBack,
+  rollBackLate,
+} from './switchover.js';
+import { begin, beginAmendment, beginRequested, onElected, update } from './tasks.js';
+import { endRequests, giveUp, proceedPromoting, stepDown } from './underway.js';
 
 export type LeadershipEvent =
   | { readonly kind: 'leaderNeeded'; readonly cause: Cause }
   | { readonly kind: 'requested'; readonly id: string }
-  | { readonly kind: 'notElected'; readonly refusals: readonly RefusedVote[] }
   | { readonly kind: 'done'; readonly position: Position | null }
   | { readonly kind: 'failed'; readonly abortCause: AbortCause }
   | { readonly kind: 'amendmentDue' | 'cancelled' | 'campaignDue' | 'elected' | 'recorded' | 'resendDue' | 'fenced' }
-  | { readonly kind: 'streaming' | 'caughtUp' | 'writable' | 'timeout' | 'deposed' | 'suspended' };
+  | { readonly kind: 'streaming' | 'caughtUp' | 'writable' | 'timeout' | 'notElected' | 'deposed' | 'suspended' };
 
 export interface Transition {
   readonly from: LeadershipState;
@@ -204,27 +200,19 @@ type Row<From, Event> = readonly [
   why: string,
 ];
 
-function startLooking(state: State, _leadership: Leadership, event: On<'leaderNeeded'>): Looking {
+function startLooking(state: State, _leadership: Leadership, { cause }: On<'leaderNeeded'>): Looking {
   state.votedHighWaterMark = null;
   probeNow(state);
-  return {
-    state: 'looking',
-    cause: event.cause,
-    sinceMs: state.now,
-    campaignAtMs: null,
-    hasReportedNoSuccessor: false,
-  };
+  return { state: 'looking', cause, sinceMs: state.now, campaignAtMs: null, hasReportedNoSuccessor: false };
 }
 
 function becomeIdle(state: State): Idle {
-  endRequests(state, { kind: 'otherLeader' });
-  return { state: 'idle' };
+  return stepDown(state, { kind: 'otherLeader' });
 }
 
 /** Continuing with the old group state could undo the changes of another leader. The next one completes the task. */
 function resign(state: State): Idle {
-  endRequests(state, { kind: 'paused' });
-  return { state: 'idle' };
+  return stepDown(state, { kind: 'paused' });
 }
 
 function stand(state: State, leadership: Looking): Campaigning {
@@ -253,14 +241,17 @@ function rollBackUnreleased(state: State, leadership: In<'promoting'>): Underway
   return isExecuting(leadership, 'switchover') ? rollBack(state, leadership, { abortCause }) : leadership;
 }
 
-function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
+function loseElection(state: State, leadership: Campaigning): Idle {
   const waitMs = promisesLeftMs(state, leadership);
-  emitEvent(state, { kind: 'electionLost', epoch: leadership.epoch, refusals: event.refusals });
+  const refusals = [...leadership.votes].flatMap(([voter, { refusal }]) =>
+    refusal === null ? [] : { voter, refusal },
+  );
+  emitEvent(state, { kind: 'electionLost', epoch: leadership.epoch, refusals });
   state.isHeartbeatDue = true;
-  if (waitMs > 0) postponeRequests(state, waitMs);
-  else endRequests(state, { kind: 'notElected', refusals: event.refusals });
-  if (waitMs > 0) state.standDownUntilMs = state.now + waitMs;
-  else backOffAfterFailure(state, backoffAfterDefeatMs(state, leadership));
+  if (waitMs === 0) return giveUp(state, { kind: 'notElected', refusals }, backoffAfterDefeatMs(state, leadership));
+  // The requests are evaluated again when the voters' promises have expired.
+  state.standDownUntilMs = state.now + waitMs;
+  for (const request of state.requests.values()) if (isUnderway(request)) request.evaluateAfterMs = state.now + waitMs;
   return { state: 'idle' };
 }
 
@@ -287,6 +278,5 @@ function finishDeposed(state: State, leadership: Underway): Idle {
 
 function abandonTask(state: State, leadership: Underway): Idle {
   emitEvent(state, { kind: 'leadershipLost', epoch: leadership.epoch, phase: leadership.state });
-  endRequests(state, { kind: 'majorityLost' });
-  return { state: 'idle' };
+  return stepDown(state, { kind: 'majorityLost' });
 }

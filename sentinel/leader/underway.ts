@@ -1,16 +1,20 @@
-// Steps shared by all of a leader's tasks: entering the next state and tracking the awaited action.
+// Steps shared by all of a leader's tasks: entering the next state, awaiting an action, and answering the request.
 
-import { backOffAfterFailure } from '../links/pace.js';
-import type { Outcome } from '../model/outcome.js';
-import { endRequests } from './outcomes.js';
-import type { Amendment } from '../model/group-state.js';
-import type { Underway, Failover, Idle, Switchover } from '../state/leadership.js';
-import type { ServerId } from '../model/ids.js';
 import type { Action, ServerAction } from '../model/action.js';
-import { startWrite, nextGroupState } from '../consensus/group-state-write.js';
-import { emit, emitEvent, type State } from '../state/state.js';
+import { clamp } from '../model/config.js';
+import { isAtRest, type Amendment, type Value } from '../model/group-state.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import type { Change, Outcome } from '../model/request.js';
+import { localMaster, send } from '../kernel/index.js';
+import type { Failover, Idle, Switchover, Task, Underway } from '../state/leadership.js';
+import { emit, emitEvent, healthOf, isUnderway, type State } from '../state/state.js';
+import { currentRestore, restoreConflict } from '../maintenance/restrictions.js';
+import { impossibleLevel } from '../members/feature-level.js';
+import { membershipOf } from '../members/membership.js';
+import { agreementMs, backOffAfterFailure } from '../links/pace.js';
+import { isLossAccepted, mayRollBack, neededWitnesses } from '../synchronous/witnesses.js';
 import { sourceFor } from '../successor/successor.js';
-import { isLossAccepted, neededWitnesses } from '../synchronous/witnesses.js';
+import { nextGroupState, startWrite } from '../consensus/group-state-write.js';
 
 /** Enters the next state, and records the duration of the current one. */
 export function proceed(state: State, leadership: Underway, to: Underway['state'], task = leadership.task): Underway {
@@ -50,13 +54,12 @@ export function emitPromote(state: State, server: ServerId, catchUp: CatchUp = {
   emit(state, { kind: 'promote', server, isReturn, ...catchUp });
 }
 
-/** The action that the leader is waiting for. It ignores the results of all others. */
-export function awaitedAction({ leadership, record }: State): { action: Action; server: ServerId } | null {
-  if (!('task' in leadership) || leadership.task.kind === 'update') return null;
+/** Whether the leader is waiting for this action. It ignores the results of all others. */
+export function isAwaited({ leadership, record }: State, action: Action, server: ServerId): boolean {
+  if (!('task' in leadership) || leadership.task.kind === 'update') return false;
   const { state, task } = leadership;
-  if (state === 'promoting' || state === 'reverting') return { action: 'promote', server: task.target };
-  const [action, server] = [ACTIONS_ON_MASTER[state], record.groupState?.master];
-  return action === undefined || server === undefined ? null : { action, server };
+  if (state === 'promoting' || state === 'reverting') return action === 'promote' && server === task.target;
+  return action === ACTIONS_ON_MASTER[state] && server === record.groupState?.master;
 }
 
 const ACTIONS_ON_MASTER: Partial<Record<Underway['state'], Action>> = {
@@ -65,9 +68,75 @@ const ACTIONS_ON_MASTER: Partial<Record<Underway['state'], Action>> = {
   demoting: 'follow',
 };
 
-/** Gives the task up. The plan stays in the group state, so the next leader tries again. */
-export function giveUp(state: State, outcome: Outcome): Idle {
+/** Answers the requests that are being executed. An unfinished plan stays in the group state, for the next leader. */
+export function stepDown(state: State, outcome: Outcome): Idle {
   endRequests(state, outcome);
-  backOffAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
+}
+
+/** Steps down, and delays the next attempt to lead. */
+export function giveUp(state: State, outcome: Outcome, backoffMs = state.periods.retryMs): Idle {
+  backOffAfterFailure(state, backoffMs);
+  return stepDown(state, outcome);
+}
+
+/** Allows a switchover several consensus rounds and time to catch up. `ts` times out after a minute. */
+export function requestTimeoutMs(state: State): number {
+  return clamp(2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state), 10_000, 50_000);
+}
+
+export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
+  state.requests.delete(id);
+  if (from === null) emit(state, { kind: 'answer', id, outcome });
+  else send(state, from, { kind: 'response', id, outcome });
+}
+
+/** Answers all requests that are being executed here. */
+export function endRequests(state: State, outcome: Outcome): void {
+  for (const [id, request] of state.requests) if (isUnderway(request)) answer(state, id, request.from, outcome);
+}
+
+export function outcomeOf(state: State, task: Task): Outcome {
+  if (task.kind === 'rollback') return { kind: 'rolledBack', master: task.target, abortCause: task.abortCause };
+  if (task.request === null) return { kind: 'otherChangeFinished' };
+  const { order, voters } = membershipOf(state);
+  if (task.kind !== 'update') {
+    const followers = order.filter((server) => server !== task.target && !healthOf(state, server).isDown);
+    return { kind: 'masterSwitched', master: task.target, former: 'former' in task ? task.former : null, followers };
+  }
+  const { proposal, pause, master } = task.proposed;
+  if (proposal !== undefined) return { kind: 'stored', revision: proposal.revision };
+  if (pause !== undefined) return { kind: 'pauseSet', pause };
+  if (master !== undefined) return { kind: 'orderSet', order, master, isNew: true };
+  if ('restore' in task.proposed) return { kind: 'restoreSet', restore: currentRestore(state) };
+  return { kind: 'membersSet', servers: order, voters };
+}
+
+/** The requests by which an operator decides which data the group keeps. */
+const DECISIONS: ReadonlySet<Change['kind']> = new Set(['failover', 'force', 'reset', 'restore']);
+
+/** Why the request must not proceed; null if it may. */
+export function conflictOf(state: State, change: Change): Outcome | null {
+  const stale = change.kind === 'store' ? whyNotStored(state, change.value) : null;
+  return stale ?? restoreConflict(state, change) ?? rollbackConflict(state, change);
+}
+
+/** A request that is not a decision records the old master, as a rollback does. */
+function rollbackConflict(state: State, change: Change): Outcome | null {
+  return DECISIONS.has(change.kind) || mayRollBack(state) ? null : { kind: 'failoverUnderway' };
+}
+
+/** Why the value cannot follow the one in force, or null. */
+function whyNotStored(state: State, { revision, level }: Value): Outcome | null {
+  const { groupState } = state.record;
+  if (groupState === null) return { kind: 'noMaster' };
+  if (!mayStore(state)) return { kind: 'failoverUnderway' };
+  if (!isAtRest(groupState)) return { kind: 'changeEnding' };
+  const current = groupState.value?.revision ?? 0;
+  return revision === current + 1 ? impossibleLevel(state, level) : { kind: 'revisionConflict', revision: current };
+}
+
+/** A master's program must not replace the value once it may have a successor. */
+export function mayStore(state: State): boolean {
+  return state.record.groupState?.master === undefined || (localMaster(state) !== null && !state.isOdown);
 }

@@ -2,16 +2,16 @@
 // purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
 // replaces the master unless it is known to have stopped (leader/promotion.ts).
 
-import { healthOf } from '../state/servers.js';
-import { isHeard, masterMonitor } from '../members/members.js';
-import { localMaster, mayDisarm } from '../kernel/index.js';
-import { holdsLease } from './lease.js';
+import { isRuleOn } from '../model/config.js';
 import { isAtRest, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { localMaster, mayDisarm } from '../kernel/index.js';
 import type { Amendments } from '../state/leadership.js';
-import { currentPause } from '../maintenance/pause.js';
-import type { State } from '../state/state.js';
+import { healthOf, type State } from '../state/state.js';
+import { currentPause } from '../maintenance/restrictions.js';
+import { masterMonitor } from '../members/members.js';
+import { isHeard } from '../members/presence.js';
+import { holdsLease } from './lease.js';
 
 /** Whether the end of the master's lease does not show that it has stopped. */
 export function isDisarmed({ record, config }: State): boolean {

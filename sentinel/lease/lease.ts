@@ -1,17 +1,16 @@
-// When to ask for a lease and when to grant one. The protocol itself is in kernel/lease.ts and kernel/promises.ts.
+// When to ask for a lease and for how long. The protocol itself is in kernel/lease.ts and kernel/promises.ts.
 
-import { healthOf } from '../state/servers.js';
-import { isDue } from '../state/timers.js';
-import { isEnough, localMaster, canPromise, abstainsUntilMs, kernel } from '../kernel/index.js';
-import type { LeaseLength } from '../model/config.js';
-import type { MonitorId } from '../model/ids.js';
-import { requestedLengthMs } from './lease-length.js';
-import { isPresent } from '../members/members.js';
-import type { Heartbeat, LeaseRequest, Message } from '../model/message.js';
-import { maxLateMs } from '../links/pace.js';
-import type { ServerHealth } from '../state/health.js';
-import type { State } from '../state/state.js';
+import { clamp, promiseMs, type CoreConfig, type LeaseLength } from '../model/config.js';
 import type { GroupState } from '../model/group-state.js';
+import type { MonitorId } from '../model/ids.js';
+import type { Heartbeat, LeaseRequest } from '../model/message.js';
+import { abstainsUntilMs, canPromise, isEnough, kernel, localMaster } from '../kernel/index.js';
+import type { ServerHealth } from '../state/health.js';
+import { crowding } from '../state/liveness.js';
+import { healthOf, type State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { heartbeatOf, isPresent } from '../members/presence.js';
+import { majorityTripMs, maxLateMs } from '../links/pace.js';
 import { lacksToken } from './token.js';
 
 /** The lease setting from which this monitor's periods are derived. */
@@ -63,8 +62,11 @@ function isLockedOut({ fault, report, isDown, unansweredSinceMs }: ServerHealth)
 
 /** The lease request for heartbeat `seq`. Call it only if `mayRequest`. */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
-  // Voters may not be ready to grant a longer lease, so the requests alternate until they are.
-  const length = (seq % 2 === 0 ? state.leaseLength.shorter : null) ?? state.config.lease;
+  // A raised length is asked for only when enough voters have recorded it, and so can grant it.
+  const isReady = (voter: MonitorId): boolean =>
+    voter === state.config.self || canGrant(state, heartbeatOf(state, voter));
+  const length =
+    state.leaseLength.shorter === null || isEnough(state, isReady) ? state.config.lease : leaseInUse(state);
   const { marginMs } = leaseInUse(state);
   return kernel.requestLease(state, seq, { ...length, lengthMs: requestedLengthMs(state, length), marginMs });
 }
@@ -79,10 +81,8 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
 
-export function onLeased(state: State, from: MonitorId, reply: Extract<Message, { kind: 'leased' }>): void {
-  const { grantedMs } = state.leaseLength;
-  const lengthMs = kernel.onLeased(state, from, reply);
-  if (lengthMs !== null) grantedMs.set(from, Math.max(lengthMs, grantedMs.get(from) ?? 0));
+function canGrant({ config }: State, beat: Heartbeat | null): boolean {
+  return beat?.muted === null && beat.longestLeaseMs >= promiseMs(config);
 }
 
 /** A cheap check, because it runs for every local master at each link heartbeat and at each acknowledgement. */
@@ -109,4 +109,76 @@ export function abstainsMsOf(state: State, voter: MonitorId): number {
   if (voter === state.config.self) return abstainsUntilMs(state) - state.now;
   const peer = state.peers.get(voter);
   return (peer?.heartbeatAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now;
+}
+
+/** The factor by which a lease grows. It grows in steps because voters must persist each new length. */
+const STEP = 1.25;
+
+/** A voter grants leases of up to `MAX_TIMES` the configured length, or `ALWAYS_MS` if that is longer. */
+const MAX_TIMES = 10;
+const ALWAYS_MS = 60_000;
+
+/** The configured length, extended if network or scheduling delays would make renewals late. */
+export function requestedLengthMs(state: State, { lengthMs, stopMs = 0 }: LeaseLength): number {
+  const delayMs = 2.5 * majorityTripMs(state) + stallMs(state, lengthMs);
+  const neededMs = 0.75 * lengthMs + delayMs + (state.leaseLength.isRestarting ? 1.25 * restartMs(state) : 0);
+  let askedMs = lengthMs;
+  while (askedMs < neededMs) askedMs *= STEP;
+  return Math.min(Math.max(Math.ceil(askedMs), keptLengthMs(state)), maxLengthMs(state.config) - stopMs);
+}
+
+/** A monitor begins to starve when its ticks are usually late by the first fraction of the lease. */
+const STARVED = { from: 0.015, fully: 0.02 };
+/** A full garbage collection stopped a starved monitor for up to 2 ms per group. A lease survives about half its length. */
+const STALL_MS_PER_GROUP = 5;
+
+/**
+ * The allowance for delays of this process. A new length costs every group a request and a disk write, so the more
+ * groups there are, the less a passing delay counts. A lasting one predicts long garbage collections.
+ */
+function stallMs(state: State, lengthMs: number): number {
+  const { liveness, fence } = state;
+  const [share, lateMs] = [crowding(liveness), liveness.peak.ms];
+  const starvation = clamp((lateMs / lengthMs - STARVED.from) / (STARVED.fully - STARVED.from), 0, 1);
+  const collectionMs = fence.state === 'unfenced' ? Math.max(lengthMs, STALL_MS_PER_GROUP * liveness.groups.size) : 0;
+  const delayMs = Math.min(lengthMs, 4 * (share * lateMs + (1 - share) * maxLateMs(state)));
+  return Math.max(delayMs, share * starvation * collectionMs);
+}
+
+/** For how long crowded monitors must have had CPU time to spare. The groups take turns. */
+const CALM_MS = { first: 20_000, perGroup: 20 };
+
+/** A longer lease is kept while the monitors are busy, because each change would add to the delays. */
+function keptLengthMs({ liveness, lease, leaseLength, sleep, now }: State): number {
+  const isCalm = now - liveness.busyAtMs >= crowding(liveness) * (CALM_MS.first + CALM_MS.perGroup * sleep.slot);
+  return isCalm || leaseLength.shorter !== null ? 0 : (lease.request?.lengthMs ?? 0);
+}
+
+/** Asks for a lease that outlasts the start of all groups. A voter grants it on a later request, once it is on disk. */
+export function onRestarting(state: State): void {
+  state.leaseLength.isRestarting = true;
+  state.isHeartbeatDue = true;
+}
+
+/** Whether this monitor has no lease to lose by a restart, or one that is long enough. */
+export function isReadyForRestart(state: State): boolean {
+  const { lease, leaseLength, fence } = state;
+  const neededMs = Math.min(restartMs(state), 0.75 * maxLengthMs(state.config));
+  return fence.state !== 'unfenced' || (leaseLength.isRestarting && lease.heldUntilMs - state.now >= neededMs);
+}
+
+/** Twice what a slow host needs to start a group and to get its lease. */
+const RESTART_MS_PER_GROUP = 100;
+
+/** How long the other groups may delay this one in the next run. */
+function restartMs({ liveness }: State): number {
+  return RESTART_MS_PER_GROUP * (liveness.groups.size - 1);
+}
+
+/**
+ * Caps promises, so that one misconfigured monitor cannot block failover for long. The cap is generous enough for a
+ * local monitor that was reconfigured before its voters.
+ */
+export function maxLengthMs(config: Pick<CoreConfig, 'lease'>): number {
+  return Math.max(MAX_TIMES * promiseMs(config), ALWAYS_MS);
 }

@@ -3,13 +3,13 @@
 // Tokens are derived from the group state, so they need no storage. A monitor cannot know which tokens its earlier runs
 // issued, so it issues them only under a group state written after it started (ADR 0058).
 
-import { healthOf } from '../state/servers.js';
-import { isEnough } from '../kernel/index.js';
-import { isPresent, mutedReason } from '../members/members.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { isRuleOn } from '../model/config.js';
 import { compareGroupStates, type Version } from '../model/group-state.js';
-import type { State } from '../state/state.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import { isEnough } from '../kernel/index.js';
+import { healthOf, type State } from '../state/state.js';
+import { mutedReason } from '../members/members.js';
+import { isPresent } from '../members/presence.js';
 
 const TOKENS_PER_VERSION = 1_000_000;
 /** After a power failure a later epoch may reuse the last few versions, so an epoch must outweigh them. */

@@ -1,11 +1,11 @@
 // Decides which monitors to stay connected to and which servers to probe.
 
-import { missedAtMs } from '../members/members.js';
-import { spacingMs } from '../state/liveness.js';
-import { startTimer, isDue } from '../state/timers.js';
-import { isMember, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { emit, Peer, emitEvent, type State } from '../state/state.js';
+import { isMember, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
+import { spacingMs } from '../state/liveness.js';
+import { emit, emitEvent, Peer, type State } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { missedAtMs } from '../members/presence.js';
 
 /** How long to stay connected to a joining member. Longer than the request may take. */
 const JOIN_TIMEOUT_MS = 15_000;
@@ -41,9 +41,12 @@ export function onLinked(state: State, monitor: MonitorId): void {
 export function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const peer = state.peers.get(monitor);
   if (peer === undefined) return;
-  const { heartbeat, durableEpoch } = peer;
+  const { heartbeat, durableEpoch, isFormer } = peer;
   const times = { linkChangedAtMs: state.now, missedAtMs: Math.min(state.now, missedAtMs(state, monitor)) };
-  state.peers.set(monitor, Object.assign(new Peer(), { heartbeat, durableEpoch, hasClosed: isClosed }, times));
+  state.peers.set(
+    monitor,
+    Object.assign(new Peer(), { heartbeat, durableEpoch, isFormer, hasClosed: isClosed }, times),
+  );
   emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
   if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);
@@ -108,23 +111,15 @@ function wantedPeers(state: State): Map<MonitorId, boolean> {
 }
 
 function reconcileLinks(state: State, wanted: ReadonlyMap<MonitorId, boolean>): void {
-  const { connections, peers } = state;
+  const { peers } = state;
   for (const [peer, isFormer] of wanted) {
-    if (!peers.has(peer)) peers.set(peer, new Peer());
-    if (connections.wanted.get(peer) !== isFormer) emit(state, { kind: 'link', peer, isFormer });
-    connections.wanted.set(peer, isFormer);
+    if (peers.get(peer)?.isFormer !== isFormer) emit(state, { kind: 'link', peer, isFormer });
+    peers.set(peer, Object.assign(peers.get(peer) ?? new Peer(), { isFormer }));
   }
-  for (const peer of connections.wanted.keys()) {
-    if (wanted.has(peer)) continue;
-    connections.wanted.delete(peer);
-    peers.delete(peer);
-    emit(state, { kind: 'unlink', peer });
-  }
+  for (const peer of peers.keys()) if (!wanted.has(peer) && peers.delete(peer)) emit(state, { kind: 'unlink', peer });
 }
 
 function forgetServers(state: State): void {
-  // Nearly always true, and then the full list of watched servers is not needed.
-  if (state.serverHealth.size <= serversOf(state).length) return;
   const watched = watchedServers(state);
   if (state.serverHealth.size <= watched.length) return;
   for (const server of state.serverHealth.keys()) {

@@ -1,18 +1,17 @@
 // Schedules the heartbeats of the links (kernel/links.ts), and measures round trips and scheduling delay by them.
 
-import { healthOf } from '../state/servers.js';
-import { kernel } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
-import type { Input } from '../model/input.js';
+import type { InputOf } from '../model/input.js';
 import type { LinkMessage, Load } from '../model/message.js';
-import { linkTo, type Cadence, type Link, type Liveness, type LivenessEffect } from '../state/liveness.js';
 import { measured, medianOf } from '../model/recent.js';
+import { kernel } from '../kernel/index.js';
+import { linkTo, shortestCadence, type Link, type Liveness, type LivenessEffect } from '../state/liveness.js';
+import { healthOf, type State } from '../state/state.js';
 import { canLead } from '../members/members.js';
 import { isOverloaded } from './pace.js';
-import type { State } from '../state/state.js';
 
 export type LivenessInput =
-  | Extract<Input, { readonly kind: 'linked' | 'unlinked' }>
+  | InputOf<'linked' | 'unlinked'>
   | { readonly kind: 'received'; readonly from: MonitorId; readonly message: LinkMessage };
 
 /**
@@ -23,7 +22,7 @@ export function stepLiveness(liveness: Liveness, input: LivenessInput | null, no
   passTime(liveness, now);
   if (input?.kind === 'received') onMessage(liveness, input.from, input.message);
   else if (input !== null) onLinkChanged(liveness, input.peer, input.kind === 'linked');
-  const isDue = liveness.now >= liveness.sentAtMs + heartbeatMsOf(liveness) - SLACK_MS;
+  const isDue = liveness.now >= liveness.sentAtMs + liveness.cadence.heartbeatMs - SLACK_MS;
   if (isDue || (input === null ? liveness.isHurried : input.kind === 'linked')) sendHeartbeat(liveness);
   const { effects } = liveness;
   liveness.effects = [];
@@ -37,8 +36,7 @@ const MAX_TICK_MS = 250;
 
 /** When `stepLiveness` is due. A new group or new settings can bring that forward. */
 export function livenessDeadline(liveness: Liveness): number {
-  const heartbeatMs = heartbeatMsOf(liveness);
-  const { now, sentAtMs, dueAtMs } = liveness;
+  const [{ now, sentAtMs, dueAtMs }, { heartbeatMs }] = [liveness, liveness.cadence];
   const nextMs = Math.min(now + Math.min(MAX_TICK_MS, heartbeatMs / 2), Math.max(now, sentAtMs + heartbeatMs));
   liveness.dueAtMs = Math.min(dueAtMs, nextMs);
   return liveness.dueAtMs;
@@ -46,11 +44,9 @@ export function livenessDeadline(liveness: Liveness): number {
 
 /** Records the group's intervals. Call it again when they change. */
 export function enrol({ liveness, config, periods: { heartbeatMs, tiltTriggerMs } }: State): void {
-  const isNew = !liveness.groups.has(config.group);
   // A suspension is measured between two ticks, and peers must not mistake the interval for one.
-  const cadence = { heartbeatMs: Math.min(heartbeatMs, tiltTriggerMs / 2), tiltTriggerMs };
-  liveness.groups.set(config.group, cadence);
-  liveness.cadence = isNew && liveness.cadence !== null ? shorter(liveness.cadence, cadence) : null;
+  liveness.groups.set(config.group, { heartbeatMs: Math.min(heartbeatMs, tiltTriggerMs / 2), tiltTriggerMs });
+  liveness.cadence = shortestCadence(liveness.groups.values());
 }
 
 /** An election may be coming, and its timeouts need current round-trip times. */
@@ -67,7 +63,7 @@ export function leave(state: State): void {
   liveness.groups.delete(config.group);
   liveness.changes.delete(config.group);
   liveness.waiting.delete(config.group);
-  liveness.cadence = null;
+  liveness.cadence = shortestCadence(liveness.groups.values());
 }
 
 function onMessage(liveness: Liveness, from: MonitorId, message: LinkMessage): void {
@@ -134,7 +130,7 @@ function noteLoad(liveness: Liveness, load: Load): void {
 
 /** Measures the scheduling delay. A monitor that is consistently late is starved of CPU. */
 function passTime(liveness: Liveness, now: number): void {
-  const { tiltTriggerMs } = cadenceOf(liveness);
+  const { tiltTriggerMs } = liveness.cadence;
   const gapMs = now - liveness.now;
   liveness.now = Math.max(liveness.now, now);
   if (gapMs >= tiltTriggerMs) liveness.stall = { endMs: now, ms: gapMs };
@@ -148,22 +144,4 @@ function passTime(liveness: Liveness, now: number): void {
   liveness.load = { ...liveness.load, lateMs };
   if (lateMs >= liveness.peak.ms || now - liveness.peak.atMs > PEAK_MS) liveness.peak = { ms: lateMs, atMs: now };
   noteLoad(liveness, liveness.load);
-}
-
-/** The interval of the link heartbeats. */
-export function heartbeatMsOf(liveness: Liveness): number {
-  return cadenceOf(liveness).heartbeatMs;
-}
-
-const LONGEST: Cadence = { heartbeatMs: 1000, tiltTriggerMs: 2000 };
-
-function cadenceOf(liveness: Liveness): Cadence {
-  return (liveness.cadence ??= [...liveness.groups.values()].reduce(shorter, LONGEST));
-}
-
-function shorter(a: Cadence, b: Cadence): Cadence {
-  return {
-    heartbeatMs: Math.min(a.heartbeatMs, b.heartbeatMs),
-    tiltTriggerMs: Math.min(a.tiltTriggerMs, b.tiltTriggerMs),
-  };
 }

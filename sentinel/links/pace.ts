@@ -1,27 +1,23 @@
 // Measures disk, network and scheduling latency, and derives timeouts and backoffs from it.
 
-import { healthOf } from '../state/servers.js';
-import { isDue } from '../state/timers.js';
-import { electorates, isLocalServer, localMonitorOf, neededOf, localServer } from '../kernel/index.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { liveVoters } from '../members/members.js';
 import type { Heartbeat, Load } from '../model/message.js';
-import { linkTo, longestBacklogMs, spacingMs, crowding } from '../state/liveness.js';
 import { secondLongestOf, usualOf } from '../model/recent.js';
-import type { State } from '../state/state.js';
+import { electorates, isLocalServer, localMonitorOf, localServer, neededOf } from '../kernel/index.js';
+import { crowding, linkTo, longestBacklogMs, spacingMs } from '../state/liveness.js';
+import { healthOf, type State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { liveVoters } from '../members/presence.js';
 
 /**
  * The latest heartbeat received from each peer. On a new link the echo has the unused sequence number 0, and only
  * reminds the peer of its promised epoch.
  */
 export function echoesOf(state: State): Heartbeat['echoes'] {
-  const echoes: Heartbeat['echoes'][number][] = [];
-  for (const [monitor, { heartbeat, heardAtMs, isLinked, durableEpoch }] of state.peers) {
-    if (heartbeat === null || !isLinked) continue;
-    if (heardAtMs === null) echoes.push({ monitor, seq: 0, heldMs: 0, durableEpoch });
-    else echoes.push({ monitor, seq: heartbeat.seq, heldMs: Math.round(state.now - heardAtMs), durableEpoch });
-  }
-  return echoes;
+  return [...state.peers].flatMap(([monitor, { heartbeat, outsider, heardAtMs, isLinked, durableEpoch }]) => {
+    const [seq, heldMs] = heardAtMs === null ? [0, 0] : [heartbeat?.seq ?? 0, Math.round(state.now - heardAtMs)];
+    return isLinked && (heartbeat ?? outsider) !== null ? { monitor, seq, heldMs, durableEpoch } : [];
+  });
 }
 
 /** How far the monitor is behind its work, as last reported. */
@@ -98,11 +94,6 @@ export function isBackoffOver(state: State): boolean {
 /** The initial backoff is at most this multiple of `leaderTimeoutMs`. */
 const MAX_BACKOFF_TIMEOUTS = 4;
 
-/** Resets the backoff. */
-export function noteSuccess({ pace }: State): void {
-  pace.failures = 0;
-}
-
 /** The failure count resets after this long without a failure. */
 const FORGET_MS = 60_000;
 
@@ -120,20 +111,14 @@ function backoffFactor(state: State): number {
 
 /** The round-trip time to a majority. */
 export function majorityTripMs(state: State): number {
-  return majorityMs(state, (voter) => (voter === state.config.self ? 0 : tripMs(state, voter)));
+  return majorityMs(state, (voter) => tripMs(state, voter));
 }
 
 /** The time for a majority, including this monitor, to persist and acknowledge a write. */
 export function agreementMs(state: State): number {
-  return majorityMs(state, (voter) => {
-    if (voter === state.config.self) return diskMs(state) + queuedMs(state, voter);
-    return tripMs(state, voter) + (state.peers.get(voter)?.heartbeat?.diskMs ?? 0) + queuedMs(state, voter);
-  });
-}
-
-/** How long a message may wait for its turn on that monitor. */
-function queuedMs(state: State, monitor: MonitorId): number {
-  return loadOf(state, monitor).backlogMs;
+  const diskOf = (voter: MonitorId): number =>
+    voter === state.config.self ? diskMs(state) : (state.peers.get(voter)?.heartbeat?.diskMs ?? 0);
+  return majorityMs(state, (voter) => tripMs(state, voter) + diskOf(voter) + loadOf(state, voter).backlogMs);
 }
 
 /**
@@ -144,7 +129,6 @@ export function firstLeaseMs(state: State): number {
   return 2 * agreementMs(state) + backPressureMs(state);
 }
 
-/** The election timeout. */
 export function electionMs(state: State): number {
   return (state.periods.electionMs + 3 * agreementMs(state)) * backoffFactor(state);
 }
@@ -176,7 +160,7 @@ export function usualMs(state: State, server: ServerId): number {
   return Math.max(usualOf(healthOf(state, server).took), localMonitor === null ? 0 : tripMs(state, localMonitor));
 }
 
-/** Usual round-trip time to a monitor. */
+/** Usual round-trip time to a monitor; 0 for this one. */
 function tripMs(state: State, monitor: MonitorId): number {
   return usualOf(state.liveness.links.get(monitor)?.trips ?? []);
 }
@@ -216,10 +200,7 @@ export function catchUpMs(state: State, former: ServerId, target: ServerId): num
 function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number {
   const present = liveVoters(state);
   const times = electorates(state).map((voters) => {
-    const sorted = voters
-      .filter((voter) => present.includes(voter))
-      .map(ofVoter)
-      .toSorted((a, b) => a - b);
+    const sorted = voters.flatMap((voter) => (present.includes(voter) ? ofVoter(voter) : [])).toSorted((a, b) => a - b);
     return sorted[Math.min(neededOf(state, voters), sorted.length) - 1] ?? 0;
   });
   return Math.max(0, ...times);

@@ -1,13 +1,12 @@
-// Operator controls that restrict failover: pauses, manual rejoin and drained hosts.
+// Operator controls that restrict failover: pauses, manual rejoin, drained hosts and restores (ADR 0102).
 
-import { startTimer } from '../state/timers.js';
-import { kernel } from '../kernel/index.js';
+import { isRuleOn } from '../model/config.js';
+import type { Failure, GroupState, Pause, PauseNotice, Restore } from '../model/group-state.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
-import type { Outcome } from '../model/outcome.js';
-import type { Change } from '../model/request.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import type { Change, Outcome } from '../model/request.js';
+import { kernel } from '../kernel/index.js';
 import type { State } from '../state/state.js';
+import { startTimer } from '../state/timers.js';
 
 /**
  * The active pause, if any. Wall clocks play no part: each monitor counts from when it learned of the pause, and
@@ -95,4 +94,37 @@ export function failedServer(state: State): ServerId | null {
 /** Whether the monitor has reported that its host is drained. */
 export function isDrained(state: State, monitor: MonitorId): boolean {
   return monitor === state.config.self ? state.isDrained : state.peers.get(monitor)?.heartbeat?.isDrained === true;
+}
+
+export function currentRestore({ record }: State): Restore | null {
+  return record.groupState?.restore ?? null;
+}
+
+/** Whether the master's data is about to be replaced, so that any write would be lost. */
+export function isDataReplaced(state: State): boolean {
+  return (currentRestore(state)?.step ?? 'rebuilding') !== 'rebuilding';
+}
+
+/** Why the request must not start; null if it may. Steps only advance, so a late request cannot repeat one. */
+export function restoreConflict(state: State, change: Change): Outcome | null {
+  const restore = currentRestore(state);
+  const fits =
+    change.kind === 'restore'
+      ? change.restore === null || canFollow(restore, change.restore)
+      : restore === null || change.kind === 'force' || change.kind === 'reset';
+  return fits ? null : { kind: 'restoreConflict', restore };
+}
+
+function canFollow(current: Restore | null, next: Restore): boolean {
+  if (current === null) return next.step === 'saving';
+  const isSame = current.server === next.server && current.backup === next.backup;
+  return isSame && (current.step === next.step || NEXT_STEPS[current.step] === next.step);
+}
+
+/** Only a promotion begins the last step. */
+const NEXT_STEPS = { saving: 'loading', loading: 'loaded', loaded: null, rebuilding: null };
+
+/** Any other forced promotion abandons the restore. That is the way out if its own server is lost. */
+export function restoreAfterPromotion(restore: Restore | undefined, master: ServerId): Restore | undefined {
+  return restore?.server === master && restore.step === 'loaded' ? { ...restore, step: 'rebuilding' } : undefined;
 }

@@ -2,31 +2,31 @@
 // respond. The memory of a busy master may hold the only copy of some writes, so it is left alone unless a successor
 // takes over, and killed only if nothing else can stop it.
 
-import { healthOf, localActivity, stableMaster, positionOf } from '../state/servers.js';
-import { localMonitorOf, serversOf, isEnough } from '../kernel/index.js';
+import type { LastResort } from '../model/action.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { canLead, hasNewLink, needed, isHeardByOthers, isPresent, isNewlyLinked } from '../members/members.js';
-import { isUnusable } from '../state/health.js';
-import type { State } from '../state/state.js';
-import { activityOf, awaitsInspection, usesFiles } from '../detection/activity.js';
-import {
-  autoSwitchover,
-  isAnswering,
-  isReachable,
-  presentMaster,
-  successors,
-  undisputedSuccessors,
-} from '../successor/successor.js';
-import { countViews, isReachableByMajority, viewsOf, reachingMonitors } from '../detection/verdict.js';
-import { currentRestore } from '../maintenance/restore.js';
-import type { LastResort } from '../model/action.js';
 import { lagBehind } from '../model/position.js';
 import type { Change } from '../model/request.js';
-import { currentPause } from '../maintenance/pause.js';
-import { isFailoverAllowed } from './confirmation.js';
+import { isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
+import { isUnusable } from '../state/health.js';
+import { healthOf, localActivity, positionOf, stableMaster, type State } from '../state/state.js';
+import { currentPause, currentRestore } from '../maintenance/restrictions.js';
+import { canLead, masterMonitor, needed } from '../members/members.js';
+import { hasNewLink, isHeardByOthers, isNewlyLinked, isPresent } from '../members/presence.js';
+import { activityOf, awaitsInspection, usesFiles } from '../detection/activity.js';
+import {
+  countViews,
+  isAnswering,
+  isReachable,
+  isReachableByMajority,
+  localView,
+  reachingMonitors,
+  viewsOf,
+} from '../detection/verdict.js';
+import { mayRollBack } from '../synchronous/witnesses.js';
 import { whyNotForcible } from '../successor/force.js';
-import { mayRollBack } from '../data/rollback-witnesses.js';
+import { autoSwitchover, presentMaster, successors, undisputedSuccessors } from '../successor/successor.js';
+import { isFailoverAllowed } from './confirmation.js';
 
 /**
  * Whether enough voters to win an election cannot reach the master, so that clients probably cannot either. The master
@@ -35,7 +35,9 @@ import { mayRollBack } from '../data/rollback-witnesses.js';
  */
 export function isAbandoned(state: State, master: ServerId): boolean {
   // Fast path: this runs several times per step, and the master is nearly always reachable.
-  if (!mayBeMissed(state, master) || countViews(state, master, isUnusable) < needed(state)) return false;
+  let mayBeMissed = healthOf(state, master).isDown;
+  for (const { heartbeat } of state.peers.values()) mayBeMissed ||= heartbeat?.views.some(isUnusable) === true;
+  if (!mayBeMissed || countViews(state, master, isUnusable) < needed(state)) return false;
   // This monitor has only just rejoined a majority, whose members still wait for the responses that the partition lost.
   if (!isEnough(state, (voter) => isPresent(state, voter) && !isNewlyLinked(state, voter))) return false;
   if (activityOf(state, master) !== null || isClosed(state, master)) return false;
@@ -49,13 +51,6 @@ export function isClosed(state: State, master: ServerId): boolean {
   return viewsOf(state, master).some(({ view }) => view.isClosed === true && !isUnusable(view));
 }
 
-/** A cheap check with false positives: also true if a peer cannot reach some other server. */
-function mayBeMissed(state: State, master: ServerId): boolean {
-  let isDown = healthOf(state, master).isDown;
-  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isUnusable) === true));
-  return isDown;
-}
-
 /**
  * The local monitor of an abandoned master, if it still reaches it. Null just after a link change, when the others may
  * be about to reach the master again.
@@ -63,9 +58,8 @@ function mayBeMissed(state: State, master: ServerId): boolean {
 export function soleObserver(state: State): MonitorId | null {
   const master = state.record.groupState?.master;
   if (master === undefined || !isAbandoned(state, master) || hasNewLink(state)) return null;
-  const localMonitor = localMonitorOf(state, master);
-  const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
-  return seen === undefined || isUnusable(seen.view) ? null : localMonitor;
+  const view = localView(state, master);
+  return view === null || isUnusable(view) ? null : masterMonitor(state);
 }
 
 /**

@@ -1,18 +1,16 @@
 // Delays an automatic failover: during a pause, for the confirmation delay, and after repeated failovers.
 
-import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
-import { isUnstoppable } from '../lease/disarm.js';
+import { isRuleOn } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
-import { isRepeated, recentLosses, localVerdict, pastFailureOf } from '../detection/failures.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { currentPause } from '../maintenance/pause.js';
-import { currentRestore } from '../maintenance/restore.js';
-import type { State } from '../state/state.js';
-import { missingMs } from '../detection/detector.js';
-import { activityOf, isReturning } from '../detection/activity.js';
-import { hasLostData, isFixedMasterAhead, isMasterStillBest, othersOf } from '../data/lost-data.js';
-import { successors } from '../successor/successor.js';
+import { healthOf, masterHealth, stableMaster, type State } from '../state/state.js';
+import { currentPause, currentRestore } from '../maintenance/restrictions.js';
 import { isMasterFixed } from '../members/members.js';
+import { isUnstoppable } from '../lease/disarm.js';
+import { activityOf, isReturning } from '../detection/activity.js';
+import { missingMs } from '../detection/detector.js';
+import { isRepeated, localVerdict, pastFailureOf, recentLosses } from '../detection/failures.js';
+import { successors } from '../successor/successor.js';
+import { hasLostData, isFixedMasterAhead, isMasterStillBest, othersOf } from '../data/high-water-mark.js';
 
 /** Applies to automatic failovers only. */
 export function isFailoverAllowed(state: State): boolean {

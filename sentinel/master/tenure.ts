@@ -1,19 +1,17 @@
 // Tracks whether the current master is stable, crash-looping or impossible to unfence (ADR 0062).
 
-import { healthOf, stableMaster } from '../state/servers.js';
-import { hasLasted } from '../state/timers.js';
-import { localMaster, serversOf } from '../kernel/index.js';
-import { successors } from '../successor/successor.js';
-import { localVerdict, pastFailureOf, STABLE_MS, isRepeated, noteCrash } from '../detection/failures.js';
-import { countAgreeing, viewsOf } from '../detection/verdict.js';
-import { isMasterWritable } from './writable.js';
-import { needed, isMasterFixed } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
-import { currentPause } from '../maintenance/pause.js';
-import { isDataReplaced } from '../maintenance/restore.js';
+import { localMaster, serversOf } from '../kernel/index.js';
 import { isUnusable } from '../state/health.js';
-import type { State } from '../state/state.js';
+import { healthOf, stableMaster, type State } from '../state/state.js';
+import { hasLasted } from '../state/timers.js';
+import { currentPause, isDataReplaced } from '../maintenance/restrictions.js';
+import { isMasterFixed, needed } from '../members/members.js';
+import { isRepeated, localVerdict, noteCrash, pastFailureOf, STABLE_MS } from '../detection/failures.js';
+import { countAgreeing, viewsOf } from '../detection/verdict.js';
+import { successors } from '../successor/successor.js';
+import { isMasterWritable } from './writable.js';
 
 /** A failover counts as effective once the new master has been writable, with all replicas connected, for this long. */
 const REPLICATED_MS = 1000;
@@ -74,10 +72,8 @@ function noteHealth(state: State, master: ServerId): void {
 
 function isFollowedByAll(state: State, master: ServerId): boolean {
   return serversOf(state).every((server) => {
-    if (server === master) return true;
     const views = viewsOf(state, server).map(({ view }) => view);
-    return (
-      views.every(({ isDown }) => !isDown) && views.some(({ follows, isLinked }) => isLinked && follows === master)
-    );
+    const isFollowing = views.some(({ follows, isLinked }) => isLinked && follows === master);
+    return server === master || (isFollowing && !views.some(({ isDown }) => isDown));
   });
 }

@@ -1,12 +1,12 @@
 // Determines whether the master accepts writes.
 
-import { healthOf, masterHealth } from '../state/servers.js';
-import { serversOf } from '../kernel/index.js';
-import { isPresent, minReplicas, isAttended, masterMonitor, heartbeatOf } from '../members/members.js';
+import { compareGroupStates } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
-import { compareGroupStates } from '../model/group-state.js';
-import type { State } from '../state/state.js';
+import { serversOf } from '../kernel/index.js';
+import { healthOf, masterHealth, reportSince, type State } from '../state/state.js';
+import { isAttended, masterMonitor, minReplicas } from '../members/members.js';
+import { heartbeatOf } from '../members/presence.js';
 
 /** Whether clients can write to the recorded master, as far as this monitor knows. */
 export function isMasterWritable(state: State): boolean {
@@ -16,17 +16,11 @@ export function isMasterWritable(state: State): boolean {
   return master.report?.role === 'master' && master.report.isFenced !== true;
 }
 
-/** Whether the master's local monitor is present but has not unfenced it yet. */
-export function isLocalMonitorUnfencing(state: State): boolean {
-  const localMonitor = masterMonitor(state);
-  return localMonitor !== null && isPresent(state, localMonitor) && !isUnfenced(state);
-}
-
 /** Maximum delay before a new master is announced, even if it does not accept writes yet. */
 export const ANNOUNCE_TIMEOUT_MS = 1000;
 
 /** By the word of the master's local monitor. */
-function isUnfenced(state: State): boolean {
+export function isUnfenced(state: State): boolean {
   const localMonitor = masterMonitor(state);
   if (localMonitor === state.config.self) return state.fence.state === 'unfenced';
   const beat = heartbeatOf(state, localMonitor);
@@ -45,8 +39,6 @@ function hasReplicas(state: State, master: ServerId): boolean {
 
 /** How many servers respond, and have reported since `sinceMs` that they are linked to the master. */
 export function countLinked(state: State, master: ServerId, sinceMs: number): number {
-  return serversOf(state).filter((server) => {
-    const { isDown, report, reportedAtMs } = healthOf(state, server);
-    return !isDown && reportedAtMs !== null && reportedAtMs >= sinceMs && isLinkedTo(report, master);
-  }).length;
+  const reachable = serversOf(state).filter((server) => !healthOf(state, server).isDown);
+  return reachable.filter((server) => isLinkedTo(reportSince(state, server, sinceMs), master)).length;
 }

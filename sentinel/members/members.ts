@@ -1,27 +1,25 @@
-// Queries about a group's members: who is present, who is able to vote or to act on a server, and who decides alone
-// for a fixed master.
+// Which members are able to vote or to act on a server, and who decides alone for a fixed master.
 
-import { isDue } from '../state/timers.js';
-import type { Heartbeat } from '../model/message.js';
+import { isAtRest } from '../model/group-state.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import { majorityOf, type VoterCount } from '../model/quorum.js';
+import type { MuteCause } from '../model/request.js';
 import {
-  soleVoterOf,
   configuredQuorum,
-  neededOf,
-  whyMuted,
-  electorates,
-  serversOf,
   decidingVoters,
+  electorates,
   isEnough,
-  votersOf,
   isMember,
   localMonitorOf,
+  neededOf,
+  serversOf,
+  soleVoterOf,
+  votersOf,
+  whyMuted,
 } from '../kernel/index.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
-import type { MuteCause } from '../model/outcome.js';
-import { majorityOf, type VoterCount } from '../model/quorum.js';
-import type { Peer, State } from '../state/state.js';
-import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import type { Amendments } from '../state/leadership.js';
+import type { State } from '../state/state.js';
+import { isOutdated, isPresent, liveVoters } from './presence.js';
 
 /** How many votes a leader needs. While the voters change, the set that needs more votes counts. */
 export function needed(state: State): number {
@@ -54,8 +52,8 @@ export function canActOn(state: State, server: ServerId): boolean {
 }
 
 /** Whether the server's local monitor is present. */
-export function isAttended(state: State, server: ServerId): boolean {
-  const localMonitor = localMonitorOf(state, server);
+export function isAttended(state: State, server: ServerId | null): boolean {
+  const localMonitor = server && localMonitorOf(state, server);
   return localMonitor !== null && isPresent(state, localMonitor);
 }
 
@@ -63,70 +61,6 @@ export function isAttended(state: State, server: ServerId): boolean {
 export function canPromote(state: State, server: ServerId): boolean {
   if (soleVoterOf(state) === undefined) return isAttended(state, server);
   return usableVoters(state).some((voter) => voter === localMonitorOf(state, server));
-}
-
-/** Whether the peer is linked and was heard recently. */
-export function isLive(state: State, peer: Peer): boolean {
-  return (
-    peer.isLinked && peer.heardAtMs !== null && !isDue(state, 'presence', peer.heardAtMs + livenessMs(state, peer))
-  );
-}
-
-/** The latest heartbeat of another monitor, if that is present. */
-export function heartbeatOf(state: State, monitor: MonitorId | null): Heartbeat | null {
-  const peer = monitor === null ? undefined : state.peers.get(monitor);
-  return peer !== undefined && isLive(state, peer) ? peer.heartbeat : null;
-}
-
-/** Whether the peer has just reconnected. It may still be waiting for an earlier probe, so its views may be stale. */
-export function isNewlyLinked({ now, config, peers }: State, peer: MonitorId): boolean {
-  const { isLinked = false, linkChangedAtMs = null } = peers.get(peer) ?? {};
-  return isLinked && now - (linkChangedAtMs ?? now) < config.downAfterMs;
-}
-
-export function hasNewLink(state: State): boolean {
-  return [...state.peers.keys()].some((peer) => isNewlyLinked(state, peer));
-}
-
-/** How long a peer counts as present after a heartbeat. Its interval may be longer than this monitor's. */
-export function livenessMs({ periods }: State, { heartbeat }: Peer): number {
-  return Math.max(periods.livenessMs, 3 * Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));
-}
-
-/** Caps the interval that a peer advertises. */
-const MAX_HEARTBEAT_INTERVAL_MS = 2000;
-
-/** This monitor and every voter that is present, in the order of the voters. */
-export function liveVoters(state: State): readonly MonitorId[] {
-  return votersOf(state).filter((voter) => isPresent(state, voter));
-}
-
-/** Whether another voter that is present reports that it hears the monitor. */
-export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
-  return liveVoters(state).some((voter) => {
-    const peer = state.peers.get(voter);
-    const echo = peer?.heartbeat?.echoes.find((each) => each.monitor === monitor);
-    return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
-  });
-}
-
-/** Whether this monitor, or one that it hears, hears the monitor. */
-export function isHeard(state: State, monitor: MonitorId | null): boolean {
-  return monitor !== null && (isPresent(state, monitor) || isHeardByOthers(state, monitor));
-}
-
-/** When the monitor's next heartbeat is or was due, or when its process exited. */
-export function missedAtMs(state: State, monitor: MonitorId): number {
-  const { heardAtMs = null, missedAtMs: endedAtMs = null, heartbeat = null } = state.peers.get(monitor) ?? {};
-  if (heardAtMs === null) return endedAtMs ?? state.startedAtMs;
-  return heardAtMs + Math.max(state.periods.heartbeatMs, Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));
-}
-
-/** Whether the monitor is this one, or is heard now. */
-export function isPresent(state: State, monitor: MonitorId): boolean {
-  if (monitor === state.config.self) return true;
-  const peer = state.peers.get(monitor);
-  return peer !== undefined && isLive(state, peer);
 }
 
 /** Voters that are present and able to vote, this monitor included. */
@@ -159,10 +93,8 @@ export function isAwaitingVoters(state: State): boolean {
   // For a fixed master that was replaced while its host was off, this wait is the only protection.
   const maxMs = soleVoterOf(state) === undefined ? AWAIT_VOTERS_MS : Number.POSITIVE_INFINITY;
   if (now - startedAtMs >= Math.min(maxMs, 1.5 * config.downAfterMs)) return false;
-  return votersOf(state).some((voter) => {
-    const beat = peers.get(voter)?.heartbeat ?? null;
-    return voter !== config.self && (beat === null || compareGroupStates(beat.version, state.record.groupState) > 0);
-  });
+  const others = votersOf(state).filter((voter) => voter !== config.self);
+  return others.some((voter) => !peers.get(voter)?.heartbeat) || isOutdated(state, others);
 }
 
 /** Twice the reconnect interval. */

@@ -1,11 +1,10 @@
 // Computes and reports membership changes.
 
-import { ownRemoval, serversOf, currentVoters, isSameElectorate } from '../kernel/index.js';
+import { isSameOrder, MAX_FORMER, type Former, type GroupState, type Membership } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
-import type { Removal } from '../model/event.js';
 import type { Change } from '../model/request.js';
-import { emitEvent, type State } from '../state/state.js';
-import { MAX_FORMER, isSameOrder, type Former, type Membership, type GroupState } from '../model/group-state.js';
+import { currentVoters, isSameElectorate, ownRemoval, serversOf } from '../kernel/index.js';
+import { emitEvent, unixMs, type State } from '../state/state.js';
 
 export type MemberChange = Extract<Change, { kind: 'add' | 'remove' }>;
 
@@ -16,8 +15,7 @@ export function membershipOf(state: State): Membership {
 
 /** The members after the change. Adding a present member or removing an absent one changes no voters and no servers. */
 export function afterChange(state: State, change: MemberChange): Membership {
-  const now = membershipOf(state);
-  return change.kind === 'add' ? added(now, change) : removed(now, change, state.now + state.unixOffsetMs);
+  return change.kind === 'add' ? added(membershipOf(state), change) : afterLoss(state, [change]);
 }
 
 export function reportMemberChanges(state: State, before: GroupState | null, after: GroupState): void {
@@ -32,16 +30,13 @@ export function reportMemberChanges(state: State, before: GroupState | null, aft
 export function maybeReportRemoval(state: State, before: GroupState | null): void {
   const removal = ownRemoval(state);
   if (removal === null || before?.former.some(({ monitor }) => monitor === removal.monitor) === true) return;
-  emitEvent(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
-}
-
-export function removalOf({ config }: State, { monitor, server, atUnixMs }: Former): Removal {
-  return { group: config.group, monitor, server, atUnixMs };
+  const { self, group } = state.config;
+  emitEvent(state, { kind: 'hostRemoved', monitor: self, removal: { group, ...removal } });
 }
 
 /** The membership after removing all of these hosts in one step. */
 export function afterLoss(state: State, hosts: readonly Pick<Former, 'monitor' | 'server'>[]): Membership {
-  return hosts.reduce((now, gone) => removed(now, gone, state.now + state.unixOffsetMs), membershipOf(state));
+  return hosts.reduce((now, gone) => removed(now, gone, unixMs(state)), membershipOf(state));
 }
 
 function added(now: Membership, { monitor, server, before }: Extract<Change, { kind: 'add' }>): Membership {
@@ -53,8 +48,8 @@ function added(now: Membership, { monitor, server, before }: Extract<Change, { k
   };
 }
 
-function removed(now: Membership, gone: Pick<Former, 'monitor' | 'server'>, atMs: number): Membership {
-  const entry = { monitor: gone.monitor, server: gone.server, atUnixMs: Math.round(atMs) };
+function removed(now: Membership, gone: Pick<Former, 'monitor' | 'server'>, atUnixMs: number): Membership {
+  const entry = { monitor: gone.monitor, server: gone.server, atUnixMs };
   return {
     voters: now.voters.filter((voter) => voter !== gone.monitor),
     order: now.order.filter((server) => server !== gone.server),

@@ -1,7 +1,6 @@
 // The actions that a monitor can perform on a server, and their results.
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import { completed } from './position.js';
 import type { Position } from './report.js';
 
 export type ServerAction =
@@ -94,13 +93,3 @@ export type ActionResult =
     }
   /** `isForbidden`: permission was denied, so a retry will fail too. */
   | { readonly isDone: false; readonly reason: string; readonly isForbidden?: boolean };
-
-/**
- * The result of a promotion, with the ancestry of `fetched`: the position of the server whose writes the successor
- * fetched, or null if it fetched none. Such a successor has changed its lineage twice, and only its source knows where
- * the old master's lineage ends.
- */
-export function withFetchedAncestry(result: ActionResult, fetched: Position | null): ActionResult {
-  if (!result.isDone || result.position === null || fetched === null) return result;
-  return { ...result, position: completed(result.position, fetched) };
-}

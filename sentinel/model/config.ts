@@ -1,7 +1,7 @@
-// A group's settings, and the intervals and timeouts derived from them.
+// A group's settings, the intervals and timeouts derived from them, and the cluster's feature levels (ADR 0086).
 
+import type { GroupState } from './group-state.js';
 import type { MonitorId, ServerId } from './ids.js';
-import type { Rule } from './switchable-rules.js';
 
 export interface CoreConfig {
   readonly group: string;
@@ -77,7 +77,7 @@ export interface CoreConfig {
   /** Unix time minus the monotonic time of the steps, measured at the start. */
   readonly unixOffsetMs: number;
   /** Rules that are disabled, so that a simulation can prove that it notices; absent or empty in production. */
-  readonly sabotage?: ReadonlySet<Rule>;
+  readonly sabotage?: ReadonlySet<string>;
 }
 
 /** The feature levels that a build supports, both included. */
@@ -152,6 +152,11 @@ export function promiseMs({ lease }: Pick<CoreConfig, 'lease'>): number {
   return lease.lengthMs + (lease.stopMs ?? 0);
 }
 
+/** Whether a safety rule applies. It always does, unless a simulation has disabled it (docs/internals/simulator.md). */
+export function isRuleOn({ sabotage }: Pick<CoreConfig, 'sabotage'>, rule: string): boolean {
+  return sabotage === undefined || !sabotage.has(rule);
+}
+
 export function isNeverPromoted({ neverPromoted }: CoreConfig, server: ServerId): boolean {
   return neverPromoted?.includes(server) === true;
 }
@@ -179,4 +184,16 @@ export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
     unixOffsetMs: 0,
     ...given,
   };
+}
+
+/** The group without servers whose value is the cluster configuration (ADR 0079). No other can have this name. */
+export const CLUSTER = '@cluster';
+
+export function supportsLevel({ oldest, newest }: Levels, level: number): boolean {
+  return oldest <= level && level <= newest;
+}
+
+/** The level in force, and that of a proposal, which any later leader must complete. */
+export function levelsIn(groupState: GroupState | null): readonly number[] {
+  return [groupState?.value?.level, groupState?.proposal?.level].filter((level) => level !== undefined);
 }

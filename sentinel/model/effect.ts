@@ -2,10 +2,10 @@
 
 import type { DelegatedAction, Requester, ServerAction } from './action.js';
 import type { GroupEvent } from './event.js';
+import type { DurableRecord } from './group-state.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
-import type { DurableRecord } from './record.js';
-import type { Outcome } from './outcome.js';
+import type { Outcome } from './request.js';
 
 /** Effects start immediately, in order. Only promises wait for their record to reach the disk (pipeline.ts). */
 export type Effect =

@@ -1,10 +1,10 @@
 // The events that the core emits, as plain data. src/texts/events.ts defines what each one means and how it is shown.
 
+import type { Former, Version } from './group-state.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Evidence } from './message.js';
-import type { MuteCause, PowerFenceFailed, RefusedVote, AbortCause } from './outcome.js';
-import type { Former, Version } from './group-state.js';
 import type { WriteRefusal, WriteStopCause } from './report.js';
+import type { AbortCause, MuteCause, PowerFenceFailed, RefusedVote } from './request.js';
 
 /** An event as emitted: its data, the time, and the group state in force. */
 export type GroupEvent = EventData & {
@@ -18,14 +18,12 @@ export type GroupEvent = EventData & {
 export type EventData =
   | { readonly kind: 'masterChanged'; readonly former: ServerId; readonly master: ServerId }
   | { readonly kind: 'orderChanged'; readonly order: readonly ServerId[] }
-  | { readonly kind: 'pauseEnded' }
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly server: ServerId }
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly monitor: MonitorId }
   | { readonly kind: 'hostRemoved'; readonly monitor: MonitorId; readonly removal: Removal }
-  | { readonly kind: 'problemDetected' | 'problemResolved'; readonly text: string }
+  | { readonly kind: 'problemDetected' | 'problemResolved' | 'backupFailed'; readonly text: string }
   | { readonly kind: 'restartAttempted'; readonly server: ServerId; readonly text: string }
   | { readonly kind: 'serverDown'; readonly server: ServerId; readonly evidence: Evidence }
-  | { readonly kind: 'serverUp'; readonly server: ServerId }
   | {
       readonly kind: 'masterDown';
       readonly server: ServerId;
@@ -38,23 +36,19 @@ export type EventData =
       /** How long the master must stay down before it is replaced. */
       readonly confirmMs?: number;
     }
-  | { readonly kind: 'masterUp'; readonly server: ServerId }
+  | { readonly kind: 'serverUp' | 'masterUp' | 'writesResumed' | 'serverRestarted'; readonly server: ServerId }
   | { readonly kind: 'writesRefused'; readonly server: ServerId; readonly cause: WriteStopCause }
-  | { readonly kind: 'writesResumed'; readonly server: ServerId }
   /** `bytes` is null if the lineages cannot be compared. */
   | { readonly kind: 'writesLost'; readonly server: ServerId; readonly bytes: number | null }
-  | { readonly kind: 'serverRestarted'; readonly server: ServerId }
   | { readonly kind: 'roleMatches' | 'roleMismatch'; readonly server: ServerId; readonly role: 'master' | 'replica' }
   | { readonly kind: 'serverDemoted' | 'replicaCorrected'; readonly server: ServerId }
-  | { readonly kind: 'serverFenced' | 'serverUnfenced'; readonly server: ServerId }
-  | { readonly kind: 'serverSuspended' | 'serverKilled'; readonly server: ServerId }
+  | { readonly kind: 'serverFenced' | 'serverUnfenced' | 'serverSuspended' | 'serverKilled'; readonly server: ServerId }
   | {
       readonly kind: 'divergedWritesSaved' | 'divergedWritesNotSaved' | 'divergedWritesDiscarded';
       readonly server: ServerId;
       readonly text: string;
     }
-  | { readonly kind: 'backupFailed'; readonly text: string }
-  | { readonly kind: 'monitorConnected' | 'monitorDisconnected'; readonly monitor: MonitorId }
+  | { readonly kind: 'monitorConnected' | 'monitorDisconnected' | 'monitorUnmuted'; readonly monitor: MonitorId }
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   | {
       readonly kind: 'stateOutdated';
@@ -63,10 +57,7 @@ export type EventData =
       readonly remembered: number;
       readonly promised: Epoch;
     }
-  | { readonly kind: 'monitorUnmuted'; readonly monitor: MonitorId }
   | { readonly kind: 'monitorPaused'; readonly pauseMs: number }
-  | { readonly kind: 'monitorResumed' }
-  | { readonly kind: 'leaseReleased' }
   | { readonly kind: 'epochPromised' | 'electionStarted' | 'leaderElected'; readonly epoch: Epoch }
   | { readonly kind: 'voteGranted'; readonly epoch: Epoch; readonly monitor: MonitorId }
   /** `refusals` is empty if too few voters replied. */
@@ -89,12 +80,12 @@ export type EventData =
       readonly server: ServerId;
     }
   | { readonly kind: 'failoverEnded'; readonly epoch: Epoch; readonly failover: FailoverSummary }
-  | { readonly kind: 'noSuccessor' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
   | { readonly kind: 'autoSwitchoverStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
   | { readonly kind: 'switchoverRolledBack'; readonly server: ServerId; readonly abortCause: AbortCause }
   | { readonly kind: 'rollbackFailed'; readonly epoch: Epoch; readonly former: ServerId }
+  | { readonly kind: 'pauseEnded' | 'monitorResumed' | 'leaseReleased' | 'noSuccessor' }
   | { readonly kind: 'addressAcquired' | 'addressReleased' | 'addressWarningCleared' }
   | {
       readonly kind: 'addressError' | 'addressWarning' | 'addressConflict' | 'addressRepaired';

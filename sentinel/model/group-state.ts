@@ -1,4 +1,4 @@
-// The group state that the monitors agree on, with its ordering and validation.
+// The group state that the monitors agree on, with its ordering and validation, and the record that holds it on disk.
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Position } from './report.js';
@@ -103,7 +103,7 @@ export const MAX_VALUE_LENGTH = 300_000;
 
 /** A suspension of automatic failover. */
 export interface Pause {
-  /** How long it lasts. The monitors count this time on their monotonic clocks (`maintenance/pause.ts`). */
+  /** How long it lasts. The monitors count this time on their monotonic clocks (`maintenance/restrictions.ts`). */
   readonly forMs: number;
   /** The planned end, for display only: Unix time in ms, by the clock of the monitor that received the request. */
   readonly untilUnixMs: number;
@@ -196,3 +196,28 @@ function coversServers(named: readonly ServerId[], { order, voters }: Pick<Membe
 export function isSameOrder(a: readonly ServerId[], b: readonly ServerId[]): boolean {
   return a.length === b.length && a.every((server, index) => server === b[index]);
 }
+
+export interface DurableRecord {
+  /** The highest epoch in which this monitor voted or accepted a write. */
+  readonly promised: Epoch;
+  /** The candidate that this monitor voted for in `promised`; null if it only accepted that leader's write. */
+  readonly votedFor: MonitorId | null;
+  readonly groupState: GroupState | null;
+  /** The highest position at which this monitor saw the current master; no successor may hold much less. */
+  readonly highWaterMark: Position | null;
+  /** The highest timeline that any monitor has seen in the group; absent if lineages have no numbers. */
+  readonly highestTimeline?: number | undefined;
+  /** The longest lease that this voter may have promised and that may still run; 0 when there was none. */
+  readonly longestLeaseMs: number;
+  /** A lower bound on the elapsed part of the pause. Default: 0. */
+  readonly pausedMs?: number | undefined;
+}
+
+/** The record of a monitor that has promised nothing. */
+export const EMPTY_RECORD: DurableRecord = {
+  promised: 0 as Epoch,
+  votedFor: null,
+  groupState: null,
+  highWaterMark: null,
+  longestLeaseMs: 0,
+};

@@ -2,9 +2,9 @@
 
 import type { Action, ActionResult, Requester } from './action.js';
 import type { CoreConfig } from './config.js';
+import type { DurableRecord } from './group-state.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
-import type { DurableRecord } from './record.js';
 import type { ProbeResult, ProcessReport } from './report.js';
 import type { Change } from './request.js';
 
@@ -48,15 +48,13 @@ export type Input =
       readonly action: 'claimVirtualAddress' | 'releaseVirtualAddress';
       readonly result: VirtualAddressResult;
     }
-  /** Another machine was seen to have a virtual address of this group. */
+  /** Another machine was seen to have a virtual address of this group, or a wrong one on this host was repaired. */
   | { readonly kind: 'addressConflict'; readonly text: string }
-  /** A virtual address on this host was wrong, and has been repaired. */
   | { readonly kind: 'addressRepaired'; readonly text: string }
   /** Why the virtual addresses are unusable on this host; null when the problem is resolved. */
   | { readonly kind: 'virtualAddressWarning'; readonly text: string | null }
-  /** Becomes the event of the same name. */
+  /** These two become the events of the same names. */
   | { readonly kind: 'backupFailed'; readonly text: string }
-  /** Likewise. */
   | { readonly kind: 'restartAttempted'; readonly server: ServerId; readonly text: string }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */
   | { readonly kind: 'requested'; readonly id: string; readonly change: Change }
@@ -81,6 +79,8 @@ export type Input =
   /** The host's clock was set; see `State.unixOffsetMs`. */
   | { readonly kind: 'clockSet'; readonly unixOffsetMs: number };
 
+export type InputOf<Kind extends Input['kind']> = Extract<Input, { readonly kind: Kind }>;
+
 /** `reason` is shown to the operator. */
 export type VirtualAddressResult = { readonly isDone: true } | { readonly isDone: false; readonly reason: string };
 
@@ -93,4 +93,4 @@ export function canShareStep(input: Input): boolean {
   return input.kind === 'probed' || input.kind === 'persisted' || input.kind === 'connectionLost';
 }
 
-const FACTS = new Set<Message['kind']>(['heartbeat', 'probeRequest', 'leased', 'vote', 'written']);
+const FACTS = new Set<Message['kind']>(['heartbeat', 'leased', 'vote', 'written']);

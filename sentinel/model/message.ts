@@ -1,19 +1,16 @@
 // The messages that monitors exchange about a group.
 
-import type { Levels } from './config.js';
 import type { ActionResult, DelegatedAction } from './action.js';
-import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { ActionRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
-import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
-import type { Change } from './request.js';
+import type { Levels } from './config.js';
 import type { GroupState, Version } from './group-state.js';
+import type { Epoch, MonitorId, ServerId } from './ids.js';
+import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
+import type { ActionRefusal, Change, MuteCause, Outcome, VoteRefusal } from './request.js';
 
 export type Message =
   | LinkMessage
   | Heartbeat
   | { readonly kind: 'groupState'; readonly groupState: GroupState }
-  /** The sender's local server is unresponsive; the receiver should probe it immediately. */
-  | { readonly kind: 'probeRequest'; readonly server: ServerId }
   /**
    * Grants the lease requested in heartbeat `seq`: the sender votes for no other monitor for its length. With
    * `withdrawals`, the sender's count so far, each `linkAck` renews the grant.
@@ -25,13 +22,10 @@ export type Message =
   | { readonly kind: 'invite'; readonly monitor: MonitorId }
   | VoteRequest
   | Vote
-  | { readonly kind: 'write'; readonly epoch: Epoch; readonly groupState: GroupState }
+  | { readonly kind: 'write'; readonly groupState: GroupState }
   | Written
   | ActionRequest
-  /** The result of the `actionRequest` with this `epoch` and `seq`. */
-  | { readonly kind: 'actionResult'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
-  /** The monitor refuses that `actionRequest`. */
-  | { readonly kind: 'actionRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActionRefusal }
+  | ActionReply
   /** An operator's request, forwarded to the monitor that can carry it out, and the response to it. */
   | { readonly kind: 'request'; readonly id: string; readonly change: Change }
   | { readonly kind: 'response'; readonly id: string; readonly outcome: Outcome }
@@ -78,6 +72,11 @@ export interface ActionRequest {
   readonly withinMs: number;
   readonly action: DelegatedAction;
 }
+
+/** The result of the `actionRequest` with this `epoch` and `seq`, or its refusal. */
+export type ActionReply =
+  | { readonly kind: 'actionResult'; readonly epoch: Epoch; readonly seq: number; readonly result: ActionResult }
+  | { readonly kind: 'actionRefused'; readonly epoch: Epoch; readonly seq: number; readonly refusal: ActionRefusal };
 
 /** One monitor's whole view of a group, sent immediately when it changes, and periodically unless the group sleeps. */
 export interface Heartbeat {

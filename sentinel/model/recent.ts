@@ -28,10 +28,5 @@ export function usualOf(recent: Recent): number {
 
 /** The longest measurement but one; 0 if there are fewer than two. */
 export function secondLongestOf(recent: Recent): number {
-  let [longest, second] = [0, 0];
-  for (const ms of recent) {
-    second = Math.max(second, Math.min(longest, ms));
-    longest = Math.max(longest, ms);
-  }
-  return second;
+  return recent.toSorted((a, b) => b - a)[1] ?? 0;
 }

@@ -1,28 +1,17 @@
 // Schedules probes, processes their results, and updates each server's health (sdown).
 
-import { healthOf, masterHealth, stableMaster } from '../state/servers.js';
-import { startTimer, isDue } from '../state/timers.js';
-import { isLocalServer, localMonitorOf, localMaster } from '../kernel/index.js';
-import { maybeAcceptLoss, maybeRaiseHighWaterMark, noteTimeline } from '../data/high-water-mark.js';
-import { maybeInspect, noteWork } from '../detection/activity.js';
-import { noteEnforcement } from '../synchronous/acknowledgements.js';
-import { isDownForRestore, hasLostData } from '../data/lost-data.js';
-import { noteProgress } from '../successor/allowed-lag.js';
-import { missingBytes } from '../successor/selection.js';
-import { localVerdict, STABLE_MS, extended, noteCrash } from '../detection/failures.js';
-import {
-  evaluateHealth,
-  missingMs,
-  onProbed,
-  suspicionMs,
-  isMissing,
-  healthEvent,
-  type HealthContext,
-} from '../detection/detector.js';
-import { watchedServers } from '../links/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isPresent, missedAtMs, isHeard } from '../members/members.js';
-import { holdsLease } from '../lease/lease.js';
+import type { View } from '../model/message.js';
+import { completed } from '../model/position.js';
+import { isLinkedTo, type Position, type ProbeResult, type ServerReport } from '../model/report.js';
+import { isLocalServer, localMaster, localMonitorOf } from '../kernel/index.js';
+import type { ServerHealth } from '../state/health.js';
+import { crowding, linkTo, spacingMs } from '../state/liveness.js';
+import { emit, emitEvent, healthOf, masterHealth, sendHeartbeatSoon, stableMaster } from '../state/state.js';
+import type { State } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { isHeard, isPresent, missedAtMs } from '../members/presence.js';
+import { watchedServers } from '../links/connections.js';
 import {
   backPressureMs,
   firstLeaseMs,
@@ -33,19 +22,28 @@ import {
   usualMs,
   waitMs,
 } from '../links/pace.js';
-import { heartbeatMsOf } from '../links/liveness.js';
-import { linkTo, reportSpacingMs, spacingMs, crowding } from '../state/liveness.js';
-import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
-import type { ServerHealth } from '../state/health.js';
-import { sendHeartbeatSoon, emit, emitEvent, sendAll, type State } from '../state/state.js';
-import type { View } from '../model/message.js';
-import { completed } from '../model/position.js';
+import { holdsLease } from '../lease/lease.js';
+import { maybeInspect, noteWork } from '../detection/activity.js';
+import { evaluateHealth, healthEvent, missingMs, onProbed, suspicionMs } from '../detection/detector.js';
+import type { HealthContext } from '../detection/detector.js';
+import { extended, localVerdict, noteCrash, STABLE_MS } from '../detection/failures.js';
+import { noteEnforcement } from '../synchronous/acknowledgements.js';
+import { noteProgress } from '../successor/allowed-lag.js';
+import { missingBytes } from '../successor/selection.js';
 import { fullSyncRuleOf, withholdsFullSyncs } from '../data/full-sync.js';
+import {
+  hasLostData,
+  isDownForRestore,
+  maybeAcceptLoss,
+  maybeRaiseHighWaterMark,
+  noteTimeline,
+} from '../data/high-water-mark.js';
 
 export function onProbeResult(state: State, server: ServerId, reported: ProbeResult): void {
   const health = state.serverHealth.get(server);
   if (health === undefined) return;
-  const result = reported.kind === 'answered' ? withAncestors(state, reported) : reported;
+  const result =
+    reported.kind === 'answered' ? { ...reported, position: withKnownAncestors(state, reported.position) } : reported;
   const before = health.report;
   const wasFaulty = health.fault?.kind ?? null;
   const askedAtMs = health.askedAtMs ?? state.now;
@@ -102,36 +100,20 @@ export function probeDue(state: State): void {
 
 /** Requests a report from every server as soon as possible. */
 export function probeNow(state: State): void {
-  probeAllSoon(state);
+  for (const server of state.serverHealth.keys()) probeSoon(state, server);
   probeDue(state);
-}
-
-function probeAllSoon(state: State): void {
-  for (const health of state.serverHealth.values()) wantReport(state, health);
 }
 
 /** Asks one server for a report at the next opportunity. */
 export function probeSoon(state: State, server: ServerId): void {
   const health = state.serverHealth.get(server);
-  if (health !== undefined) wantReport(state, health);
+  if (health !== undefined) Object.assign(health, { nextProbeAtMs: state.now, isReportWanted: true });
 }
 
-/**
- * A lost connection is the first sign that a server has exited. In a switchover, the old master may exit deliberately.
- */
+/** A lost connection is the first sign of an exit. In a switchover, the old master may exit deliberately. */
 export function onConnectionLost(state: State, server: ServerId): void {
   const { groupState } = state.record;
   if (groupState?.phase !== 'switchover' || groupState.master !== server) probeSoon(state, server);
-}
-
-/** Makes the next probe of every server ask for a report. */
-export function wantReports(state: State): void {
-  for (const health of state.serverHealth.values()) health.isReportWanted = true;
-}
-
-function wantReport(state: State, health: ServerHealth): void {
-  health.nextProbeAtMs = state.now;
-  health.isReportWanted = true;
 }
 
 /**
@@ -197,7 +179,8 @@ function needsPing(state: State, { server, isDown }: ServerHealth, round: number
   if (localMonitor === null) return true;
   if (localMonitor === config.self) return isMaster || isItsTurn;
   if (!isMaster) return !isDown && !isPresent(state, localMonitor);
-  const isHostLate = now - linkTo(liveness, localMonitor).heardAtMs > heartbeatMsOf(liveness) + 4 * periods.slackMs;
+  const isHostLate =
+    now - linkTo(liveness, localMonitor).heardAtMs > liveness.cadence.heartbeatMs + 4 * periods.slackMs;
   return isHostLate || isItsTurn;
 }
 
@@ -217,13 +200,13 @@ function probe(state: State, health: ServerHealth): void {
   const patientMs = state.sleep.phase === 'asleep' ? patienceMs(state) : suspicionMs(state.config);
   if (health.unansweredSinceMs === null) startTimer(state, 'response', state.now + patientMs + 1);
   const fullSync = depth === 'report' ? fullSyncRuleOf(state, server) : null;
-  emit(state, { kind: 'probe', server, depth, timeoutMs: timeoutMs(state, server), ...(fullSync && { fullSync }) });
+  // On a slow network, a new connection needs several round trips before the first response.
+  const timeoutMs = Math.round(state.periods.probeTimeoutMs + 4 * usualMs(state, server));
+  emit(state, { kind: 'probe', server, depth, timeoutMs, ...(fullSync && { fullSync }) });
 }
 
-/** The probe timeout. On a slow network, a new connection needs several round trips before the first response. */
-function timeoutMs(state: State, server: ServerId): number {
-  return Math.round(state.periods.probeTimeoutMs + 4 * usualMs(state, server));
-}
+/** A report costs this many times as much as a connection. */
+const REPORT_COST = 5;
 
 /** While nothing changes, a full report is needed only periodically. */
 function isPingEnough(state: State, health: ServerHealth): boolean {
@@ -234,21 +217,16 @@ function isPingEnough(state: State, health: ServerHealth): boolean {
 }
 
 function reportPeriodMs({ periods, liveness }: State): number {
-  return Math.max(periods.reportMs, reportSpacingMs(liveness));
+  return Math.max(periods.reportMs, spacingMs(liveness, REPORT_COST));
 }
 
-/** Whether the server responds, and matches the group state. */
-export function isHealthy(state: State, health: ServerHealth): boolean {
-  if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
-  return health.loadingSinceMs === null && isAsInGroupState(state, health);
-}
-
-/** Whether the server matches the group state: a writable master, or a replica connected to the master. */
-function isAsInGroupState({ record: { groupState } }: State, { report, server }: ServerHealth): boolean {
-  if (groupState?.master === undefined || report === null) return false;
-  if (server === groupState.master)
-    return report.role === 'master' && report.isFenced !== true && report.refusal === null;
-  return isLinkedTo(report, groupState.master);
+/** Whether the server responds, and is a writable master or a connected replica, as the group state says. */
+export function isHealthy({ record: { groupState } }: State, health: ServerHealth): boolean {
+  const { evidence, fault, unansweredSinceMs, loadingSinceMs, report, server } = health;
+  if ((evidence ?? fault ?? unansweredSinceMs ?? loadingSinceMs) !== null || groupState?.master === undefined)
+    return false;
+  if (server !== groupState.master) return isLinkedTo(report, groupState.master);
+  return report?.role === 'master' && report.isFenced !== true && report.refusal === null;
 }
 
 /** Whether no change is in progress, and the local server is being neither fenced nor unfenced. */
@@ -266,7 +244,6 @@ export function evaluateServers(state: State): void {
     maybeAcceptLoss(state, health);
     if (evaluateHealth(health, healthContext(state, health), state)) state.isHeartbeatDue = true;
     maybeReportHealth(state, health);
-    maybeAlertPeers(state, health);
     maybeInspect(state, health);
     noteWork(state, health);
   }
@@ -284,7 +261,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   if (report.upstream?.isLinked === true && before?.upstream?.isLinked !== true) health.linkedAtMs = state.now;
   if (state.config.resyncsByItself === true) noteDropped(state, health, before);
   health.isKeepingUp = isKeepingUp(state, report);
-  maybeRaiseHighWaterMark(state, health, { before, report });
+  maybeRaiseHighWaterMark(state, health, before, report);
   noteProgress(state, health, report);
   noteTimeline(state, health.server, report);
   noteEnforcement(state, health.server, report);
@@ -313,7 +290,7 @@ function noteDropped(state: State, health: ServerHealth, before: ServerReport | 
 /** The rule travels with a request for a report. It is due in a new lineage, and while a replica waits for its source. */
 function renewFullSyncRule(state: State, health: ServerHealth, before: ServerReport | null): void {
   const { position = null, upstream = null } = health.report ?? {};
-  if (position?.lineage !== before?.position?.lineage) wantReport(state, health);
+  if (position?.lineage !== before?.position?.lineage) probeSoon(state, health.server);
   if (upstream === null || (upstream.isLinked && before?.upstream?.isLinked === true)) return;
   const source = state.serverHealth.get(upstream.master);
   if (source !== undefined) source.isReportWanted = true;
@@ -339,7 +316,7 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   const isMaster = before.role === 'master' && health.report?.role === 'master';
   if (!isMaster || state.record.groupState?.master !== health.server) return;
   health.isRestarted = true;
-  probeAllSoon(state);
+  for (const server of state.serverHealth.keys()) probeSoon(state, server);
 }
 
 /**
@@ -353,15 +330,9 @@ function mayHaveRestartedUnseen(state: State, server: ServerId, { role, isFenced
 
 /** Whether the report warrants a heartbeat. */
 function isNews(before: ServerReport | null, report: ServerReport): boolean {
-  return (
-    before === null ||
-    before.role !== report.role ||
-    before.refusal !== report.refusal ||
-    before.upstream?.isLinked !== report.upstream?.isLinked ||
-    before.upstream?.isSyncing !== report.upstream?.isSyncing ||
-    before.upstream?.master !== report.upstream?.master ||
-    before.priority !== report.priority
-  );
+  const facts = ({ role, refusal, priority, upstream }: ServerReport): string =>
+    [role, refusal, priority, upstream?.isLinked, upstream?.isSyncing, upstream?.master].join();
+  return before === null || facts(before) !== facts(report);
 }
 
 function healthContext(state: State, health: ServerHealth): HealthContext {
@@ -392,7 +363,7 @@ function orphanedSinceMs(state: State, localMonitor: MonitorId | null): number |
  * The age of this monitor's promise to the server's local monitor. The local monitor itself uses the lease that it
  * holds.
  */
-function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['lease'] {
+function leaseOf(state: State, localMonitor: MonitorId | null): NonNullable<HealthContext['lease']> {
   const { given } = state.promises;
   if (given === null || given.localMonitor !== localMonitor || state.now >= given.untilMs) return 'none';
   if (localMonitor === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
@@ -404,19 +375,6 @@ function maybeReportHealth(state: State, health: ServerHealth): void {
   if (isDown === (health.downReportedAtMs !== null) || (!isDown && health.isForgotten)) return;
   health.downReportedAtMs = isDown ? state.now : null;
   emitEvent(state, healthEvent(health));
-}
-
-/** When the local server stops responding, ask the peers to probe it so that their timeouts start now. */
-function maybeAlertPeers(state: State, health: ServerHealth): void {
-  const lateMs = suspicionMs(state.config) + state.liveness.load.backlogMs;
-  if (health.hasAlertedPeers || !isLocalServer(state, health.server) || !isMissing(health, state, lateMs)) return;
-  health.hasAlertedPeers = true;
-  sendAll(state, { kind: 'probeRequest', server: health.server });
-}
-
-function withAncestors(state: State, report: ServerReport): ServerReport {
-  const position = withKnownAncestors(state, report.position);
-  return position === report.position ? report : { ...report, position };
 }
 
 /**

@@ -1,14 +1,14 @@
 // Saves a server's diverged writes before it is made to follow the master. That requires a local monitor.
 
-import { healthOf, isDiscardable, positionOf } from '../state/servers.js';
-import { isLocalServer } from '../kernel/index.js';
-import { forkOf } from '../model/position.js';
-import { hasOwnWrites, withholdsFullSyncs } from '../data/full-sync.js';
-import { canBeHeldBack, hasFreshReport } from '../successor/successor.js';
-import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
+import type { ServerId } from '../model/ids.js';
+import { forkOf } from '../model/position.js';
 import type { ServerReport } from '../model/report.js';
-import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
+import { isLocalServer } from '../kernel/index.js';
+import { emit, emitEvent, healthOf, isDiscardable, positionOf, type Divergence, type State } from '../state/state.js';
+import { hasFreshReport } from '../detection/verdict.js';
+import { canBeHeldBack } from '../successor/successor.js';
+import { hasOwnWrites, withholdsFullSyncs } from '../data/full-sync.js';
 
 const SAVE_RETRY_MS = 10_000;
 
@@ -28,14 +28,15 @@ export function mayHoldMore(state: State, server: ServerId, master: ServerId): b
 /** Whether the server has no diverged writes, or they have been saved or discarded. Otherwise starts saving them. */
 export function mayFollow(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
-  if (report === null || !canBeHeldBack(state, server)) return true;
-  if (mayDiscard(state, server)) return true;
-  const known = divergenceOf(state, server, report);
-  if (known?.state === 'underway') return false;
-  if (known?.state === 'failed' && state.now - known.sinceMs < SAVE_RETRY_MS) return false;
-  if (!isComparable(state, server, master)) return false;
+  if (report === null || !canBeHeldBack(state, server) || isDiscardable(state, healthOf(state, server))) return true;
+  const [known, { instance }] = [state.divergences.get(server), report];
+  const hasFailed =
+    known?.state === 'failed' && known.instance === instance && state.now - known.sinceMs < SAVE_RETRY_MS;
+  if (known?.state === 'underway' || hasFailed || !isComparable(state, server, master)) return false;
   if (isProvenPrefix(state, server, report, master)) return true;
-  if (!isLocalMonitorAwaited(state, server, report)) begin(state, server, report, master);
+  if (isLocalMonitorAwaited(state, server, report)) return false;
+  setDivergence(state, server, { instance, state: 'underway', reason: known?.reason ?? '' });
+  emit(state, { kind: 'saveDivergedWrites', server, master, reference: positionOf(state, master) });
   return false;
 }
 
@@ -48,24 +49,13 @@ function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: Ser
   return isFenced !== false && !isLocalServer(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
 }
 
-/** Whether the server's diverged writes have been saved, or discarded by an operator. */
-export function mayDiscard(state: State, server: ServerId): boolean {
-  return isDiscardable(state, healthOf(state, server));
-}
-
 export function onSaveResult(state: State, server: ServerId, result: ActionResult): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'underway') return;
-  state.isHeartbeatDue = true;
-  if (result.isDone) {
-    state.divergences.set(server, { ...known, state: 'saved', sinceMs: state.now, percent: null, reason: '' });
-    if (result.text !== undefined) emitEvent(state, { kind: 'divergedWritesSaved', server, text: result.text });
-    return;
-  }
-  const isNews = known.reason !== result.reason;
-  const { reason } = result;
-  state.divergences.set(server, { ...known, state: 'failed', sinceMs: state.now, percent: null, reason });
-  if (isNews) emitEvent(state, { kind: 'divergedWritesNotSaved', server, text: reason });
+  const [reason, text] = result.isDone ? ['', result.text] : [result.reason, result.reason];
+  setDivergence(state, server, { ...known, state: result.isDone ? 'saved' : 'failed', reason });
+  if (text === undefined || (!result.isDone && text === known.reason)) return;
+  emitEvent(state, { kind: result.isDone ? 'divergedWritesSaved' : 'divergedWritesNotSaved', server, text });
 }
 
 export function onSaveProgress(state: State, server: ServerId, percent: number | null): void {
@@ -79,7 +69,7 @@ export function onSaveProgress(state: State, server: ServerId, percent: number |
 export function onDivergedWritesDiscarded(state: State, server: ServerId): void {
   const known = state.divergences.get(server);
   if (known?.state !== 'failed') return;
-  state.divergences.set(server, { ...known, state: 'discarded', sinceMs: state.now });
+  setDivergence(state, server, { ...known, state: 'discarded' });
   emitEvent(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
 }
 
@@ -87,8 +77,11 @@ export function onDivergedWritesDiscarded(state: State, server: ServerId): void 
 export function onReinitializing(state: State, server: ServerId): void {
   const { report } = healthOf(state, server);
   if (report === null || !withholdsFullSyncs(state) || state.divergences.get(server)?.state === 'underway') return;
-  const { instance } = report;
-  state.divergences.set(server, { instance, state: 'discarded', sinceMs: state.now, percent: null, reason: '' });
+  setDivergence(state, server, { instance: report.instance, state: 'discarded', reason: '' });
+}
+
+function setDivergence(state: State, server: ServerId, divergence: Omit<Divergence, 'sinceMs' | 'percent'>): void {
+  state.divergences.set(server, { ...divergence, sinceMs: state.now, percent: null });
   state.isHeartbeatDue = true;
 }
 
@@ -96,11 +89,6 @@ export function onReinitializing(state: State, server: ServerId): void {
 export function forgetDivergence(state: State, server: ServerId): void {
   if (state.divergences.get(server)?.state === 'underway') return;
   if (state.divergences.delete(server)) state.isHeartbeatDue = true;
-}
-
-function divergenceOf(state: State, server: ServerId, { instance }: ServerReport): Divergence | null {
-  const known = state.divergences.get(server);
-  return known === undefined || (known.instance !== instance && known.state !== 'underway') ? null : known;
 }
 
 /**
@@ -124,12 +112,4 @@ function isProvenPrefix(state: State, server: ServerId, report: ServerReport, ma
   if (report.position === null || reference === null) return false;
   if (!isLocalServer(state, server) && report.isFenced !== true) return false;
   return forkOf(reference, report.position)?.bytes === 0;
-}
-
-function begin(state: State, server: ServerId, { instance }: ServerReport, master: ServerId): void {
-  const reason = state.divergences.get(server)?.reason ?? '';
-  state.divergences.set(server, { instance, state: 'underway', sinceMs: state.now, percent: null, reason });
-  state.isHeartbeatDue = true;
-  const reference = positionOf(state, master);
-  emit(state, { kind: 'saveDivergedWrites', server, master, reference });
 }

@@ -1,27 +1,26 @@
 // Reconfigures servers that differ from the group state: a returning master, or a replica of the wrong master.
 
-import { healthOf, stableMaster } from '../state/servers.js';
-import { isDue } from '../state/timers.js';
-import { localMonitorOf, neededOf, serversOf, decidingVoters } from '../kernel/index.js';
-import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
-import { isChangingMembers, type LeadershipState } from '../state/leadership.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
-import { canActOn, isAwaitingVoters, isPresent, liveVoters, mutedReason, usableVoters } from '../members/members.js';
-import { holdsLease } from '../lease/lease.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { currentRestore } from '../maintenance/restore.js';
-import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
-import { awaitsSave, withholdsFullSyncs } from '../data/full-sync.js';
-import { emit, emitEvent, type Correction, type State } from '../state/state.js';
+import { isRuleOn } from '../model/config.js';
 import { compareGroupStates } from '../model/group-state.js';
-import { isReachable } from '../successor/successor.js';
-import { failedServer } from '../maintenance/pause.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import { decidingVoters, localMonitorOf, neededOf, serversOf } from '../kernel/index.js';
+import { isChangingMembers, type LeadershipState } from '../state/leadership.js';
+import { emit, emitEvent, healthOf, isDiscardable, stableMaster, type Correction, type State } from '../state/state.js';
+import { isDue } from '../state/timers.js';
+import { currentRestore, failedServer } from '../maintenance/restrictions.js';
+import { canActOn, isAwaitingVoters, mutedReason, usableVoters } from '../members/members.js';
+import { echoedSeq, isPresent, liveVoters, versionOf } from '../members/presence.js';
+import { holdsLease } from '../lease/lease.js';
+import { isReachable } from '../detection/verdict.js';
+import { awaitsSave, withholdsFullSyncs } from '../data/full-sync.js';
+import { hasLostData, isRestoredByHand } from '../data/high-water-mark.js';
+import { forgetDivergence, mayFollow, mayHoldMore } from './diverged-writes.js';
 
 /** Retry interval for a `follow` command. Until then it counts as a sync in progress. */
 const FOLLOW_RETRY_MS = 5000;
 
 export function correctServers(state: State): void {
-  const master = stableMaster(state);
+  const [{ corrections }, master] = [state, stableMaster(state)];
   if (master === null || !keepsMaster(state) || !hasDrift(state, master)) return;
   if (isAwaitingVoters(state) || currentRestore(state) !== null) return;
   // A server that follows a master without the data would delete its own.
@@ -30,13 +29,10 @@ export function correctServers(state: State): void {
     if (server === master) forgetDivergence(state, server);
     else if (isAsInGroupState(state, server, master)) noteAgreement(state, server);
     else if (isReachable(state, server) && canActOn(state, server)) correct(state, server, master);
-    else if (healthOf(state, server).isDown) forgetUnsentCorrection(state, server);
+    // A correction's timers restart when the server returns.
+    else if (healthOf(state, server).isDown && corrections.get(server)?.followSentAtMs === null)
+      corrections.delete(server);
   }
-}
-
-/** A correction's timers restart when the server returns. */
-function forgetUnsentCorrection({ corrections }: State, server: ServerId): void {
-  if (corrections.get(server)?.followSentAtMs === null) corrections.delete(server);
 }
 
 /** States in which no change is in progress, or the group state already shows its result. */
@@ -47,13 +43,10 @@ function keepsMaster({ leadership }: State): boolean {
   return AT_REST.has(leadership.state) || isChangingMembers(leadership);
 }
 
-/**
- * Whether any server differs from the group state. Nearly always none does, and then the voters need not be counted.
- */
+/** Whether any server differs from the group state. Usually none does, and then the voters need not be counted. */
 function hasDrift(state: State, master: ServerId): boolean {
   if (state.corrections.size > 0 || state.divergences.size > 0) return true;
-  for (const server of serversOf(state)) if (server !== master && !isAsInGroupState(state, server, master)) return true;
-  return false;
+  return serversOf(state).some((server) => server !== master && !isAsInGroupState(state, server, master));
 }
 
 /**
@@ -66,21 +59,12 @@ function hasDrift(state: State, master: ServerId): boolean {
 function isConfirmed(state: State, afterSeq = -1): boolean {
   const { groupState } = state.record;
   const knowing = liveVoters(state).filter((voter) => knowsItsGroupState(state, voter));
-  const orderOf = (voter: MonitorId): number =>
-    voter === state.config.self
-      ? 0
-      : compareGroupStates(groupState, state.peers.get(voter)?.heartbeat?.version ?? null);
+  const orderOf = (voter: MonitorId): number => compareGroupStates(groupState, versionOf(state, voter));
   if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
   const voters = decidingVoters(state);
   const isHeard = (voter: MonitorId): boolean => voter === state.config.self || echoedSeq(state, voter) > afterSeq;
-  return (
-    voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
-    neededOf(state, voters)
-  );
-}
-
-function echoedSeq({ peers, config }: State, peer: MonitorId): number {
-  return peers.get(peer)?.heartbeat?.echoes.find(({ monitor }) => monitor === config.self)?.seq ?? 0;
+  const confirming = voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter));
+  return confirming.length >= neededOf(state, voters);
 }
 
 /** A monitor whose disk has failed cannot vote, but it has forgotten nothing. */
@@ -98,7 +82,8 @@ function isAsInGroupState(state: State, server: ServerId, master: ServerId): boo
 function noteAgreement(state: State, server: ServerId): void {
   const isLinked = healthOf(state, server).report?.upstream?.isLinked === true;
   // The record of the copy is what permits the full sync.
-  if (isLinked || !withholdsFullSyncs(state) || !mayDiscard(state, server)) forgetDivergence(state, server);
+  if (isLinked || !withholdsFullSyncs(state) || !isDiscardable(state, healthOf(state, server)))
+    forgetDivergence(state, server);
   const correction = state.corrections.get(server);
   if (correction === undefined || !isLinked) return;
   if (correction.followSentAtMs !== null) emitEvent(state, { kind: 'replicaConnected', server });
@@ -109,16 +94,17 @@ function correct(state: State, server: ServerId, master: ServerId): void {
   if (enforcerOf(state, server, master) !== state.config.self || server === failedServer(state)) return;
   if (isRestoredByHand(state, server)) return;
   const correction = state.corrections.get(server) ?? beginCorrection(state, server);
-  if (!isDue(state, 'correction', correction.sinceMs + graceMs(state))) return;
+  if (!isDue(state, 'correction', correction.sinceMs + (isLeader(state) ? 0 : state.periods.graceMs))) return;
   // The others may have promoted this server, or the one that it follows.
   if (mayBeOutdated(state) && !isConfirmed(state, correction.afterSeq)) return;
   const underway = [...state.corrections.values()].filter((each) => isFollowing(state, each));
   if (underway.includes(correction) || underway.length >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, master)) return;
   correction.followSentAtMs = state.now;
-  reportCorrection(state, server);
+  const kind = healthOf(state, server).report?.role === 'master' ? 'serverDemoted' : 'replicaCorrected';
+  emitEvent(state, { kind: isLeader(state) ? 'replicaReconfigured' : kind, server });
   const follow = { kind: 'follow', server, master, keepsClients: false } as const;
-  emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
+  emit(state, isDiscardable(state, healthOf(state, server)) ? { ...follow, mayDiscard: true } : follow);
 }
 
 function beginCorrection(state: State, server: ServerId): Correction {
@@ -155,16 +141,6 @@ function mayBeOutdated(state: State): boolean {
   return !isLeadingNow && !holdsLease(state);
 }
 
-function graceMs(state: State): number {
-  return isLeader(state) ? 0 : state.periods.graceMs;
-}
-
 function isFollowing({ now }: State, correction: Correction): boolean {
   return correction.followSentAtMs !== null && now - correction.followSentAtMs < FOLLOW_RETRY_MS;
-}
-
-function reportCorrection(state: State, server: ServerId): void {
-  const { report } = healthOf(state, server);
-  if (isLeader(state)) emitEvent(state, { kind: 'replicaReconfigured', server });
-  else emitEvent(state, { kind: report?.role === 'master' ? 'serverDemoted' : 'replicaCorrected', server });
 }

@@ -1,23 +1,23 @@
 // Decides whether an operator's request is valid, already satisfied, or possible now.
 
-import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
-import { conflictOf, mayStore } from '../leader/outcomes.js';
-import { isMember, serversOf, votersOf, localMaster } from '../kernel/index.js';
-import { isDataReplaced } from '../maintenance/restore.js';
-import { impossibleMemberChange, invalidMemberChange, noopMemberChange } from './member-checks.js';
-import { isUnstoppable } from '../lease/disarm.js';
 import { isNeverPromoted } from '../model/config.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
-import { hasQuorum, mutedReason, voterCounts, isMasterFixed } from '../members/members.js';
-import type { Outcome } from '../model/outcome.js';
-import type { Change } from '../model/request.js';
-import { isRefusing } from '../successor/selection.js';
-import { isUnderway, type State } from '../state/state.js';
-import { isReachable, hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
-import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
-import { isSameOrder, type Pause } from '../model/group-state.js';
+import { compareGroupStates, isSameOrder, MAX_MEMBERS, type Membership, type Pause } from '../model/group-state.js';
+import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
+import type { Change, Outcome } from '../model/request.js';
+import { currentVoters, isMember, localMaster, neededOf, serversOf, votersOf } from '../kernel/index.js';
 import { isUnusable } from '../state/health.js';
-import { unchangedPause } from '../maintenance/pause.js';
+import { healthOf, isUnderway, masterHealth, stableMaster, type State } from '../state/state.js';
+import { isDataReplaced, unchangedPause } from '../maintenance/restrictions.js';
+import { hasQuorum, isMasterFixed, masterMonitor, mutedReason, usableVoters, voterCounts } from '../members/members.js';
+import { afterChange, isAbout, isSameMembership, membershipOf, type MemberChange } from '../members/membership.js';
+import { isPresent } from '../members/presence.js';
+import { isUnstoppable } from '../lease/disarm.js';
+import { isReachable } from '../detection/verdict.js';
+import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
+import { isRefusing } from '../successor/selection.js';
+import { hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
+import { fewAcknowledgers } from '../leader/data-quorum.js';
+import { conflictOf, mayStore } from '../leader/underway.js';
 
 /** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */
 export function whyInvalid(state: State, change: Change, from: MonitorId | null): Outcome | null {
@@ -156,4 +156,104 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
   // If the master refuses writes too, nothing is lost by the switchover.
   const isLoss = servers[0]?.server === fit[0] && !isRefusing(healthOf(state, master));
   return isLoss ? { kind: 'writesWouldEnd', servers } : null;
+}
+
+type Add = Extract<Change, { kind: 'add' }>;
+
+/** Why the request is invalid, or null. */
+export function invalidMemberChange(state: State, change: MemberChange): Outcome | null {
+  const { voters, order, former } = membershipOf(state);
+  const { monitor, server } = change;
+  if (change.kind === 'add') return whyDuplicateHost(state, change);
+  const isKnown = (monitor !== null && voters.includes(monitor)) || (server !== null && order.includes(server));
+  if (isKnown || former.some((each) => isAbout(each, change))) return null;
+  const member = server ?? monitor;
+  return member === null ? { kind: 'noHostNamed' } : { kind: 'memberUnknown', member, members: [...order, ...voters] };
+}
+
+/** The outcome if the group already has the requested members, or null. */
+export function noopMemberChange(state: State, change: MemberChange): Outcome | null {
+  const { groupState } = state.record;
+  const member = change.server ?? change.monitor;
+  if (groupState === null || groupState.next !== null || member === null) return null;
+  const isSettled = isSameMembership(membershipOf(state), afterChange(state, change));
+  return isSettled ? { kind: 'memberSettled', change: change.kind, member } : null;
+}
+
+/** Why the membership change is currently impossible, or null. */
+export function impossibleMemberChange(state: State, change: MemberChange): Outcome | null {
+  const { groupState } = state.record;
+  if (groupState === null) return { kind: 'noMaster' };
+  const { master } = groupState;
+  if (master !== undefined && (state.isOdown || healthOf(state, master).isDown)) return masterDown(state, master);
+  if (change.kind === 'remove' && change.server === master) {
+    return { kind: 'memberIsMaster', master, others: serversOf(state).filter((server) => server !== master) };
+  }
+  const after = afterChange(state, change);
+  // A majority of three voters could do without the one that has decided alone.
+  if (isMasterFixed(state) && after.voters.length > 2) return { kind: 'masterFixed' };
+  const unready = change.kind === 'add' ? whyNotReady(state, change) : null;
+  if (unready !== null) return unready;
+  if (Math.max(after.voters.length, after.order.length) > MAX_MEMBERS)
+    return { kind: 'groupTooLarge', max: MAX_MEMBERS };
+  const tooFew = change.kind === 'remove' ? whyTooFew(state, after) : null;
+  return unkept(state, after) ?? tooFew ?? fewAcknowledgers(state, after.order) ?? lostMajority(state, after, change);
+}
+
+/** A host may run only one monitor and one server per group, or its servers would have no local monitor. */
+function whyDuplicateHost(state: State, { monitor, server }: Add): Outcome | null {
+  const { voters, order } = membershipOf(state);
+  const [other] = [...besides(voters, monitor), ...besides(order, server)];
+  if (monitor === null && server === null) return { kind: 'noHostNamed' };
+  return other === undefined ? null : { kind: 'duplicateHost', other };
+}
+
+function besides<T extends MonitorId | ServerId>(known: readonly T[], id: T | null): readonly T[] {
+  return id === null ? [] : known.filter((other) => other !== id && hostOf(other) === hostOf(id));
+}
+
+function whyNotReady(state: State, { monitor, server }: Add): Outcome | null {
+  const isNewVoter = monitor !== null && !currentVoters(state).includes(monitor);
+  const isNewServer = server !== null && !serversOf(state).includes(server);
+  return (
+    (isNewVoter ? whyMonitorUnready(state, monitor) : null) ?? (isNewServer ? whyServerUnready(state, server) : null)
+  );
+}
+
+function whyMonitorUnready(state: State, monitor: MonitorId): Outcome | null {
+  const beat = isPresent(state, monitor) ? (state.peers.get(monitor)?.outsider ?? null) : null;
+  if (beat === null) return { kind: 'newMonitorSilent', monitor, by: state.config.self };
+  if (beat.muted !== null) return { kind: 'newMonitorMuted', monitor, cause: beat.muted };
+  const isForeign = compareGroupStates(state.record.groupState, beat.version) !== 0;
+  return isForeign ? { kind: 'newMonitorForeign', monitor } : null;
+}
+
+function whyServerUnready(state: State, server: ServerId): Outcome | null {
+  const { report, fault } = healthOf(state, server);
+  if (fault !== null) return { kind: 'newServerFaulty', server, detail: fault.detail };
+  if (!isReachable(state, server) || report === null) return { kind: 'newServerSilent', server };
+  if (report.role === 'replica' || report.replicas.length === 0) return null;
+  return { kind: 'newServerFollowed', server, replicas: report.replicas.slice(0, MAX_MEMBERS) };
+}
+
+/** The master needs a local monitor for its lease. If the engine can only be controlled locally, every server needs one. */
+function unkept(state: State, { voters, order }: Membership): Outcome | null {
+  const master = masterMonitor(state) && state.record.groupState?.master;
+  const kept = order.filter((each) => state.config.actsFrom === 'own-host' || each === master);
+  const server = kept.find((each) => !voters.some((voter) => hostOf(voter) === hostOf(each)));
+  return server === undefined ? null : { kind: 'serverUnmonitored', server };
+}
+
+/** The refusal if these members could never satisfy a configured `minHealthyReplicas` or `quorum`; otherwise null. */
+export function whyTooFew({ config }: State, { voters, order }: Membership): Outcome | null {
+  const [{ quorum, minHealthyReplicas: min }, left] = [config, order.length - 1];
+  if (min !== null && left < min) return { kind: 'tooFewReplicas', min, left };
+  return quorum !== null && quorum > voters.length ? { kind: 'quorumTooHigh', quorum, left: voters.length } : null;
+}
+
+/** The group needs a quorum before, during and after the change. */
+function lostMajority(state: State, { voters }: Membership, { monitor }: MemberChange): Outcome | null {
+  const missing = voters.filter((voter) => !usableVoters(state).includes(voter) && voter !== monitor);
+  const [needed, usable] = [neededOf(state, voters), voters.length - missing.length];
+  return usable >= needed ? null : { kind: 'votersAbsent', count: { voters: voters.length, needed, usable, missing } };
 }

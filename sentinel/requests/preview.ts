@@ -1,21 +1,20 @@
 // Dry runs: predicts the result of an operator's request with the rules that would execute it.
 
-import { healthOf } from '../state/servers.js';
-import { serversOf } from '../kernel/index.js';
-import { taskFor } from '../leader/tasks.js';
-import { missingBytes } from '../successor/selection.js';
-import { knownLag } from '../successor/force.js';
-import { canBeHeldBack, isAnswering } from '../successor/successor.js';
-import { neededWitnesses } from '../synchronous/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
-import { withholdsFullSyncs } from '../data/full-sync.js';
-import { catchUpMs } from '../links/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { Outcome } from '../model/outcome.js';
-import type { Change } from '../model/request.js';
+import type { Change, Outcome } from '../model/request.js';
+import { serversOf } from '../kernel/index.js';
+import { healthOf, type State } from '../state/state.js';
+import { catchUpMs } from '../links/pace.js';
+import { isAnswering } from '../detection/verdict.js';
+import { neededWitnesses } from '../synchronous/witnesses.js';
+import { knownLag } from '../successor/force.js';
+import { missingBytes } from '../successor/selection.js';
+import { canBeHeldBack } from '../successor/successor.js';
+import { withholdsFullSyncs } from '../data/full-sync.js';
+import { taskFor } from '../leader/tasks.js';
+import { absence, busy, impossible, isGroupChanging, settled, whyInvalid } from './checks.js';
 import { planReset } from './reset.js';
-import { absence, settled, busy, impossible, whyInvalid, isGroupChanging } from './checks.js';
-import type { State } from '../state/state.js';
 
 /** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` renders it. */
 export type Preview =

@@ -1,27 +1,27 @@
 // The queue of operator requests. A request is forwarded to the coordinator, and waits there until it can start. The
 // first one that nothing hinders starts, and the others wait for its end.
 
-import { isSameMembership, membershipOf } from '../members/membership.js';
-import { healthOf } from '../state/servers.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import type { Change, Outcome } from '../model/request.js';
+import { isEnough, isMember, leaseForbids, send, serversOf } from '../kernel/index.js';
+import { healthOf, sendAll, type PendingRequest, type State } from '../state/state.js';
 import { isDue } from '../state/timers.js';
-import { whyNoQuorum, busy, settled, impossible, whyInvalid, absence, isGroupChanging } from './checks.js';
-import { leaseForbids, isMember, serversOf, isEnough, send } from '../kernel/index.js';
+import { canLead, hasQuorum, masterMonitor, usableVoters } from '../members/members.js';
+import { isSameMembership, membershipOf } from '../members/membership.js';
+import { isPresent } from '../members/presence.js';
 import { admit } from '../links/connections.js';
-import { requestReset, resetAnswer } from './reset.js';
+import { abstainsMsOf } from '../lease/lease.js';
+import { hasFreshReport, isSeenSince } from '../detection/verdict.js';
+import { presentMaster } from '../successor/successor.js';
+import { isSpared } from '../master/abandonment.js';
+import { probeNow } from '../probes/probe.js';
+import { isFencedHere } from '../fencing/guard.js';
+import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import { whyNotCaughtUp } from '../leader/data-quorum.js';
 import { fire } from '../leader/transitions.js';
-import { isFencedHere } from '../fencing/guard.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
-import { abstainsMsOf } from '../lease/lease.js';
-import { canLead, hasQuorum, isPresent, usableVoters, masterMonitor } from '../members/members.js';
-import { awaitsCandidate, isElectionOpen, mayVote } from '../consensus/candidacy.js';
-import type { Outcome } from '../model/outcome.js';
-import type { Change } from '../model/request.js';
-import { answer, requestTimeoutMs } from '../leader/outcomes.js';
-import { isSpared } from '../master/abandonment.js';
-import { sendAll, type PendingRequest, type State } from '../state/state.js';
-import { hasFreshReport, isSeenSince, presentMaster } from '../successor/successor.js';
-import { probeNow } from '../probes/probe.js';
+import { answer, requestTimeoutMs } from '../leader/underway.js';
+import { absence, busy, impossible, isGroupChanging, settled, whyInvalid, whyNoQuorum } from './checks.js';
+import { requestReset, resetAnswer } from './reset.js';
 
 /** `from` is the forwarding peer, or null for a local request. A reset needs no leader, and is never forwarded. */
 export function onRequest(state: State, id: string, change: Change, from: MonitorId | null): void {

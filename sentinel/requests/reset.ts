@@ -1,27 +1,20 @@
 // Recovery from the permanent loss of a majority: the survivors write a group state without the lost voters. Its safety
 // rests on the operator's confirmation instead of a vote. README.md explains which guarantees remain.
 
-import { healthOf } from '../state/servers.js';
-import { serversOf, currentVoters, isSameElectorate } from '../kernel/index.js';
+import { promiseMs } from '../model/config.js';
+import type { Membership } from '../model/group-state.js';
+import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
+import type { Outcome } from '../model/request.js';
+import { currentVoters, isSameElectorate, serversOf } from '../kernel/index.js';
+import { healthOf, type State } from '../state/state.js';
+import { hasQuorum, voterCounts, whyCannotPromise } from '../members/members.js';
+import { afterLoss, membershipOf } from '../members/membership.js';
+import { isHeardByOthers, isOutdated, isPresent, liveVoters } from '../members/presence.js';
+import { isAnswering, viewsOf } from '../detection/verdict.js';
+import { bestForcible } from '../successor/force.js';
 import { highestKnown } from '../consensus/epoch-check.js';
 import { impose, nextGroupState } from '../consensus/group-state-write.js';
-import { bestForcible } from '../successor/force.js';
-import { isAnswering } from '../successor/successor.js';
-import { viewsOf } from '../detection/verdict.js';
-import {
-  hasQuorum,
-  isHeardByOthers,
-  isPresent,
-  liveVoters,
-  whyCannotPromise,
-  voterCounts,
-} from '../members/members.js';
-import { afterLoss, membershipOf } from '../members/membership.js';
-import { promiseMs } from '../model/config.js';
-import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
-import type { Outcome } from '../model/outcome.js';
-import { compareGroupStates, type Membership } from '../model/group-state.js';
-import type { State } from '../state/state.js';
+import { whyTooFew } from './checks.js';
 
 export interface ResetPlan {
   readonly kind: 'plan';
@@ -48,7 +41,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   const cause = whyCannotPromise(state);
   if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
   const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
-  if (beats.some(({ version }) => compareGroupStates(version, groupState) > 0)) return { kind: 'changeEnding' };
+  if (isOutdated(state)) return { kind: 'changeEnding' };
   const lost = currentVoters(state).filter((voter) => !isPresent(state, voter));
   const hosts = lostHosts(state, lost);
   const members = afterLoss(state, hosts);
@@ -60,7 +53,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   if (isPromotion && successor === null) return { kind: 'noServerLeft' };
   const leases = [record, ...beats].map(({ longestLeaseMs }) => longestLeaseMs);
   const waitMs = Math.max(config.downAfterMs, promiseMs(config), ...leases);
-  return whyUnusable(state, members) ?? { kind: 'plan', lost, members, successor, waitMs };
+  return whyTooFew(state, members) ?? { kind: 'plan', lost, members, successor, waitMs };
 }
 
 /**
@@ -116,15 +109,6 @@ function lostHosts(state: State, lost: readonly MonitorId[]): { monitor: Monitor
 function isSeen(state: State, server: ServerId): boolean {
   const isServing = viewsOf(state, server).some(({ view }) => view.role !== null && view.evidence === null);
   return isServing || isAnswering(state, server);
-}
-
-/** Refuses if the remaining members could never satisfy `quorum` or `minHealthyReplicas`. */
-function whyUnusable({ config: { quorum, minHealthyReplicas } }: State, { voters, order }: Membership): Outcome | null {
-  if (quorum !== null && quorum > voters.length) return { kind: 'quorumTooHigh', quorum, left: voters.length };
-  const left = order.length - 1;
-  return minHealthyReplicas !== null && left < minHealthyReplicas
-    ? { kind: 'tooFewReplicas', min: minHealthyReplicas, left }
-    : null;
 }
 
 function isSilentSince(state: State, { lost, members }: ResetPlan, sinceMs: number): boolean {

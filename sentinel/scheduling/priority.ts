@@ -1,13 +1,12 @@
 // Orders the steps of a monitor's groups when it cannot take them all at once. Renewals need no step, and come first.
 
-import { masterHealth } from '../state/servers.js';
-import { localMaster } from '../kernel/index.js';
-import { followLinks } from '../consensus/heartbeat.js';
-import { acquireByMs, leaseEndMs } from '../lease/lease.js';
 import type { Input } from '../model/input.js';
 import type { Heartbeat } from '../model/message.js';
+import { localMaster } from '../kernel/index.js';
+import { masterHealth, type State } from '../state/state.js';
+import { acquireByMs, leaseEndMs } from '../lease/lease.js';
+import { followLinks } from '../consensus/heartbeat.js';
 import { isUndisturbed } from './sleep.js';
-import type { State } from '../state/state.js';
 
 /**
  * Most urgent first. `fence`: the lease of a writable master has ended. `change`: an election, a change of master or a
@@ -54,7 +53,7 @@ function isChanging({ leadership, record: { groupState, promised }, fence, unrep
 function advancesChange({ config }: State, input: Input): boolean {
   if (input.kind !== 'received') return input.kind === 'performed' || input.kind === 'performedFor';
   const { message } = input;
-  if (message.kind !== 'heartbeat') return message.kind !== 'probeRequest' && message.kind !== 'release';
+  if (message.kind !== 'heartbeat') return message.kind !== 'release';
   return message.lease !== null && message.lease.grantedBy?.includes(config.self) !== true;
 }
 

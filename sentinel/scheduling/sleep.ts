@@ -1,25 +1,24 @@
 // Puts a group to sleep while nothing changes. It then sends no heartbeats of its own, and takes a full step only when
 // an input, a link or a timeout gives it a reason. No promise depends on whether a group sleeps.
 
-import { healthOf } from '../state/servers.js';
-import { spacedMs, idleMs } from '../links/pace.js';
-import { startTimer, isDue, firstExpiry } from '../state/timers.js';
-import { localMaster, isMember, localMonitorOf, localServer, serversOf, votersOf } from '../kernel/index.js';
-import { summaryOf } from '../consensus/heartbeat.js';
-import { isIdle, isHealthy, patienceMs } from '../probes/probe.js';
-import { requestedLengthMs } from '../lease/lease-length.js';
-import { holdsLease } from '../lease/lease.js';
-import { hasQuorum, isLive, livenessMs, whyCannotPromise } from '../members/members.js';
 import { promiseMs } from '../model/config.js';
-import { isAdjusted } from '../fencing/guard.js';
 import { compareGroupStates, isAtRest, type GroupState } from '../model/group-state.js';
 import type { MonitorId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { ServerReport } from '../model/report.js';
-import { isMissing } from '../detection/detector.js';
-import { linkTo } from '../state/liveness.js';
+import { isMember, localMaster, localMonitorOf, localServer, serversOf, votersOf } from '../kernel/index.js';
 import type { ServerHealth } from '../state/health.js';
-import type { Peer, State } from '../state/state.js';
+import { linkTo } from '../state/liveness.js';
+import { healthOf, type Peer, type State } from '../state/state.js';
+import { firstExpiry, isDue, startTimer } from '../state/timers.js';
+import { hasQuorum, whyCannotPromise } from '../members/members.js';
+import { echoedSeq, hears, isLive, livenessMs } from '../members/presence.js';
+import { idleMs, spacedMs } from '../links/pace.js';
+import { holdsLease, requestedLengthMs } from '../lease/lease.js';
+import { isMissing } from '../detection/detector.js';
+import { isHealthy, isIdle, patienceMs } from '../probes/probe.js';
+import { isAdjusted } from '../fencing/guard.js';
+import { summaryOf } from '../consensus/heartbeat.js';
 
 /**
  * Moves the group between awake, quiet and asleep. It sleeps only when every voter that is present is quiet too, and
@@ -130,9 +129,8 @@ function isAgreed(state: State): boolean {
     const peer = peers.get(voter);
     if (peer === undefined || !isHeardOnLinkAlone(state, voter, peer)) return voter === config.self;
     if (!isLive(state, peer)) return true;
-    const { rest, version = null, echoes = [] } = peer.heartbeat ?? {};
-    const echo = echoes.find(({ monitor }) => monitor === config.self);
-    const hasHeard = echo !== undefined && echo.seq >= sleep.sinceSeq && echo.heldMs < livenessMs(state, peer);
+    const { rest, version = null } = peer.heartbeat ?? {};
+    const hasHeard = echoedSeq(state, voter) >= sleep.sinceSeq && hears(state, voter, config.self);
     const hasGranted = lease.request === null || lease.grants.has(voter);
     return rest !== undefined && hasHeard && hasGranted && compareGroupStates(version, record.groupState) === 0;
   });

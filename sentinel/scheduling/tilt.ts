@@ -1,11 +1,11 @@
 // Tilt: recovery after this process or its machine was suspended.
 
 import { crowding } from '../state/liveness.js';
-import { fire } from '../leader/transitions.js';
-import { forgetSilence } from '../detection/detector.js';
-import { holdsLease } from '../lease/lease.js';
-import { majorityTripMs } from '../links/pace.js';
 import { emitEvent, type State } from '../state/state.js';
+import { majorityTripMs } from '../links/pace.js';
+import { holdsLease } from '../lease/lease.js';
+import { forgetSilence } from '../detection/detector.js';
+import { fire } from '../leader/transitions.js';
 
 /**
  * Silence during a suspension is no evidence about other hosts, so the monitor

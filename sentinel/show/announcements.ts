@@ -1,14 +1,13 @@
 // Emits the events that no single input causes: a new master accepts writes (ADR 0014), writes remain refused, or a
 // pause has expired.
 
-import { healthOf } from '../state/servers.js';
-import { isDue, startTimer } from '../state/timers.js';
 import { serversOf } from '../kernel/index.js';
+import { emitEvent, healthOf, type State } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { currentPause } from '../maintenance/restrictions.js';
 import { ANNOUNCE_TIMEOUT_MS, isMasterWritable } from '../master/writable.js';
-import { statusOf } from './status.js';
-import { emitEvent, type State } from '../state/state.js';
 import { isUnfencing, writeStop } from '../fencing/write-stop.js';
-import { currentPause } from '../maintenance/pause.js';
+import { statusOf } from './status.js';
 
 /** Sends clients to the new master when it accepts writes, or after `ANNOUNCE_TIMEOUT_MS`. */
 export function maybeAnnounceMaster(state: State): void {

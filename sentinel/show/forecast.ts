@@ -1,24 +1,23 @@
 // Predicts who would be promoted, what losing each host would do, and how long a failover could take.
 
-import { healthOf, stableMaster, masterHealth } from '../state/servers.js';
-import { isMember, serversOf, votersOf, localMonitorOf, freeAtMs } from '../kernel/index.js';
-import { successors, whyExcluded, isReachable } from '../successor/successor.js';
-import type { Exclusion } from '../successor/selection.js';
-import { pastFailureOf, type PastFailure } from '../detection/failures.js';
-import { hasQuorum, minReplicas, voterCounts, usableVoters } from '../members/members.js';
-import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
-import type { State } from '../state/state.js';
-import { isDisarmed, isUnstoppable } from '../lease/disarm.js';
-import { ANNOUNCE_TIMEOUT_MS } from '../master/writable.js';
-import { requestedLengthMs } from '../lease/lease-length.js';
-import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../links/pace.js';
-import { currentBackoff, type Backoff } from '../master/confirmation.js';
-import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
-import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/group-state.js';
-import { pauseNotice, isDrained } from '../maintenance/pause.js';
+import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
+import type { VoterCount } from '../model/quorum.js';
+import { freeAtMs, isMember, localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
 import type { ServerHealth } from '../state/health.js';
-import { viewsOf } from '../detection/verdict.js';
+import { healthOf, masterHealth, stableMaster, type State } from '../state/state.js';
+import { isDrained, pauseNotice } from '../maintenance/restrictions.js';
+import { hasQuorum, minReplicas, usableVoters, voterCounts } from '../members/members.js';
+import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../links/pace.js';
+import { isDisarmed, isUnstoppable } from '../lease/disarm.js';
+import { requestedLengthMs } from '../lease/lease.js';
+import { pastFailureOf, type PastFailure } from '../detection/failures.js';
+import { isReachable, localView } from '../detection/verdict.js';
+import type { Exclusion } from '../successor/selection.js';
+import { successors, whyExcluded } from '../successor/successor.js';
+import { currentBackoff, type Backoff } from '../master/confirmation.js';
+import { ANNOUNCE_TIMEOUT_MS } from '../master/writable.js';
+import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 
 /** Computed from this monitor's view by the same functions that make the real decisions. */
 export interface Forecast {
@@ -64,7 +63,11 @@ function withAlignedPositions(state: State): State {
   if (position === null) return state;
   const levelled = (health: ServerHealth): ServerHealth =>
     health.isKeepingUp && health.report !== null ? changed(health, { report: { ...health.report, position } }) : health;
-  return { ...state, serverHealth: new Map([...state.serverHealth].map(([id, health]) => [id, levelled(health)])) };
+  return { ...state, serverHealth: mapHealth(state, levelled) };
+}
+
+function mapHealth({ serverHealth }: State, change: (health: ServerHealth) => ServerHealth): State['serverHealth'] {
+  return new Map([...serverHealth].map(([server, health]) => [server, change(health)]));
 }
 
 function outlookOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerOutlook {
@@ -172,6 +175,7 @@ function withoutHost(state: State, host: string): State | null {
   const isLost = (id: MonitorId | ServerId): boolean => hostOf(id) === host;
   const self = isLost(config.self) ? usableVoters(state).find((voter) => !isLost(voter)) : config.self;
   if (self === undefined) return null;
+  const silenced = { isDown: true, evidence: 'silent', downSinceMs: now, unansweredSinceMs: now } as const;
   const ability = self === config.self ? {} : { muted: null, isRecovering: false, writing: null };
   return {
     ...state,
@@ -180,11 +184,8 @@ function withoutHost(state: State, host: string): State | null {
     ...(self === config.self ? {} : failuresOf(state, self)),
     isDrained: isDrained(state, self),
     peers: new Map([...state.peers].filter(([monitor]) => monitor !== self && !isLost(monitor))),
-    serverHealth: new Map(
-      [...state.serverHealth].map(([server, health]) => [
-        server,
-        isLost(server) ? silenced(health, now) : asSeenBy(state, health, self),
-      ]),
+    serverHealth: mapHealth(state, (each) =>
+      isLost(each.server) ? changed(each, silenced) : asSeenBy(state, each, self),
     ),
     localMonitors: { source: null, byServer: new Map(), own: null },
     effects: [],
@@ -206,16 +207,10 @@ function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<Stat
  * evaluated here. And it may have found a fault that only its own host can see.
  */
 function asSeenBy(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
-  const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
-  const kind = localMonitorOf(state, health.server) === viewer ? (view?.fault ?? null) : null;
+  const view = localMonitorOf(state, health.server) === viewer ? localView(state, health.server) : null;
+  const kind = view?.fault ?? null;
   const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
   return changed(health, { fault, answeredAtMs: isReachable(state, health.server) ? state.now : null });
 }
 
-function silenced(health: ServerHealth, now: number): ServerHealth {
-  return changed(health, { isDown: true, evidence: 'silent', downSinceMs: now, unansweredSinceMs: now });
-}
-
-function changed<T>(original: T, change: Partial<T>): T {
-  return { ...original, ...change };
-}
+const changed = <T>(original: T, change: Partial<T>): T => ({ ...original, ...change });

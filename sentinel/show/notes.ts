@@ -1,51 +1,46 @@
 // Derives the notes below the table from the current state, as data. src/texts/ renders them.
 
-import { healthOf, stableMaster, positionOf } from '../state/servers.js';
-import { isMember, localMonitorOf, ownRemoval, serversOf, votersOf, masterFence } from '../kernel/index.js';
-import { isImpossible } from '../consensus/epoch-check.js';
-import { isRestoredByHand, hasLostData, isMasterStillBest } from '../data/lost-data.js';
-import type { MonitorId, Epoch, ServerId } from '../model/ids.js';
+import type { Removal } from '../model/event.js';
+import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { View, VirtualAddressNote } from '../model/message.js';
+import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
+import type { Activity, Concern } from '../model/report.js';
+import type { MasterNotStopped, MuteCause, ReplicaEligibility } from '../model/request.js';
+import { isMember, localMonitorOf, masterFence, ownRemoval, serversOf, votersOf } from '../kernel/index.js';
+import { healthOf, positionOf, stableMaster, type State } from '../state/state.js';
+import { currentFailure, currentPause, currentRestore, isDrained, pauseNotice } from '../maintenance/restrictions.js';
+import { hasQuorum, mutedReason, voterCounts } from '../members/members.js';
+import { heartbeatOf, isPresent, liveVoters } from '../members/presence.js';
+import { isOverloaded, isTooLate, loadOf } from '../links/pace.js';
 import { isUnstoppable } from '../lease/disarm.js';
-import { virtualAddressNotes } from '../fencing/virtual-address.js';
+import { maxLengthMs } from '../lease/lease.js';
 import { activityOf, isAtWork } from '../detection/activity.js';
+import { isAnswering, isReachable, sortedViews, viewsOf, type SeenView } from '../detection/verdict.js';
+import { bestForcible, masterNotStopped } from '../successor/force.js';
 import {
+  firstCandidates,
+  hasLostWrites,
+  hasNoSuccessor,
+  healthierSuccessor,
+  soleMaster,
+  successors,
+  whyUnfit,
+} from '../successor/successor.js';
+import { awaitedServers, hasLostData, isMasterStillBest, isRestoredByHand } from '../data/high-water-mark.js';
+import {
+  awaitsOperator,
   awaitsSoleCopy,
   currentBackoff,
   isBusyAgain,
   isFailoverAllowed,
   isLossUnconfirmed,
-  awaitsOperator,
-  type Backoff,
 } from '../master/confirmation.js';
-import { currentFailure, currentPause, isDrained, pauseNotice } from '../maintenance/pause.js';
-import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
-import { maxLengthMs } from '../lease/lease-length.js';
-import { hasQuorum, liveVoters, mutedReason, voterCounts } from '../members/members.js';
-import { removalOf } from '../members/membership.js';
+import type { Backoff } from '../master/confirmation.js';
 import { unmanagedReplicasOf } from '../fencing/replica-minimum.js';
-import { isOverloaded, isTooLate, loadOf } from '../links/pace.js';
-import { viewsOf, sortedViews, type SeenView } from '../detection/verdict.js';
-import { peersNeededToRecover, type VoterCount } from '../model/quorum.js';
-import { forcedTarget, type Failure, type PauseNotice, type Restore } from '../model/group-state.js';
-import { currentRestore } from '../maintenance/restore.js';
-import type { State } from '../state/state.js';
-import { bestForcible, masterNotStopped } from '../successor/force.js';
-import {
-  hasLostWrites,
-  healthierSuccessor,
-  firstCandidates,
-  isAnswering,
-  isReachable,
-  soleMaster,
-  hasNoSuccessor,
-  successors,
-  whyUnfit,
-} from '../successor/successor.js';
-import type { View, VirtualAddressNote } from '../model/message.js';
-import type { Activity, Concern } from '../model/report.js';
-import type { Removal } from '../model/event.js';
-import type { MasterNotStopped, ReplicaEligibility, MuteCause } from '../model/outcome.js';
-import { awaitedServers } from '../data/high-water-mark.js';
+import { virtualAddressNotes } from '../fencing/virtual-address.js';
+import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
+import { isImpossible } from '../consensus/epoch-check.js';
 
 export type Note =
   | VirtualAddressNote
@@ -86,7 +81,7 @@ export type Note =
   | { readonly kind: 'monitorOverloaded'; readonly monitor: MonitorId }
   /** The monitor asks for a longer lease than this one promises. */
   | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly requestedMs: number; readonly maxMs: number }
-  /** Two monitors hold different group states of the same version. */
+  /** Two monitors hold different group states of one version, because a state file was replaced. */
   | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
   /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
   | { readonly kind: 'severalMasters'; readonly masters: readonly ServerId[]; readonly servers: readonly ServerId[] }
@@ -115,7 +110,6 @@ export type Note =
   | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
   | ({ readonly kind: 'serverFailed'; readonly master: ServerId } & Failure)
-  /** The monitor's host is drained. */
   | { readonly kind: 'hostDrained'; readonly monitor: MonitorId }
   /** The engine has found a problem. */
   | { readonly kind: 'concern'; readonly problem: string }
@@ -133,7 +127,6 @@ export type Note =
     }
   /** Its local monitor has suspended the server's process, because nothing else could stop its writes. */
   | { readonly kind: 'serverSuspended'; readonly server: ServerId; readonly isReplaced: boolean }
-  /** The only server of the group is down. */
   | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
   /** The master is down. `isPromotableWithLoss`: a replica could be promoted if a loss of writes were accepted. */
   | {
@@ -169,166 +162,110 @@ export interface FirstStart {
   readonly isAlone: boolean;
 }
 
-/** Empty when the group is healthy. */
-export function notesOf(state: State): readonly Note[] {
-  if (!isMember(state, state.config.self)) return memberNotes(state);
-  const restore = currentRestore(state);
+type Notes = Iterable<Note, void, void>;
+
+/** How long a dispute about the group state is shown. */
+const DISPUTE_MS = 10_000;
+
+/** Yields nothing when the group is healthy. */
+export function* notesOf(state: State): Notes {
+  const { config, record, disputed, now } = state;
+  const [{ self, group }, removal, restore] = [config, ownRemoval(state), currentRestore(state)];
+  if (removal !== null) return yield { kind: 'removed', group, ...removal };
+  if (!isMember(state, self)) return yield { kind: 'notMember', group, monitor: self };
   // The advice about servers and writes does not apply.
   if (restore !== null)
-    return [
+    return yield* [
       { kind: 'restoring', ...restore },
       ...quorumNotes(state),
       ...monitorNotes(state),
       ...serverNotes(state, faultNote),
     ];
-  return [
-    ...memberNotes(state),
-    ...serversOf(state).flatMap((server): Note[] =>
-      isRestoredByHand(state, server) ? [{ kind: 'restoredByHand', server }] : [],
-    ),
-    ...pauseNotes(state),
-    ...waitingNotes(state),
-    ...quorumNotes(state),
-    ...writeNotes(state),
-    ...syncNotes(state),
-    ...unmanagedReplicaNotes(state),
-    ...monitorNotes(state),
-    ...disputeNotes(state),
-    ...startNotes(state),
-    ...(unstoppableNotes(state) ?? busyNotes(state) ?? failoverNotes(state)),
-    ...suspensionNotes(state),
-    ...serverNotes(state, faultNote),
-    ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
-    ...serverNotes(state, divergenceNote),
-    ...allAddressNotes(state),
-  ];
-}
-
-/** Notes for a host that does not belong to the group, and for the time while the members change. */
-function memberNotes(state: State): readonly Note[] {
-  const { self, group } = state.config;
-  const removal = ownRemoval(state);
-  if (removal !== null) return [{ kind: 'removed', ...removalOf(state, removal) }];
-  if (!isMember(state, self)) return [{ kind: 'notMember', group, monitor: self }];
-  const next = state.record.groupState?.next ?? null;
-  return next === null ? [] : [{ kind: 'votersChange', voters: next.voters }];
-}
-
-function pauseNotes(state: State): readonly Note[] {
+  const [{ master, next }, servers] = [record.groupState ?? { master: undefined, next: null }, serversOf(state)];
+  if (next !== null) yield { kind: 'votersChange', voters: next.voters };
+  for (const server of servers) if (isRestoredByHand(state, server)) yield { kind: 'restoredByHand', server };
   const pause = pauseNotice(state);
-  const master = state.record.groupState?.master;
-  if (pause === null || master === undefined) return [];
-  return [{ kind: 'paused', ...pause, isMasterDown: state.isOdown && !isAtWork(activityOf(state, master)) }];
+  if (pause !== null && master !== undefined)
+    yield { kind: 'paused', ...pause, isMasterDown: state.isOdown && !isAtWork(activityOf(state, master)) };
+  for (const monitor of votersOf(state).toSorted())
+    if (isDrained(state, monitor)) yield { kind: 'hostDrained', monitor };
+  if (master !== undefined) yield* waitingNotes(state, master);
+  yield* quorumNotes(state);
+  if (master !== undefined) yield* writeNotes(state, master);
+  yield* monitorNotes(state);
+  if (disputed !== null && now - disputed.atMs <= DISPUTE_MS)
+    yield { kind: 'groupStatesDiffer', monitors: [self, disputed.by] };
+  if (record.groupState === null && hasQuorum(state)) yield* startNotes(state);
+  yield* unstoppableNotes(state) ?? busyNotes(state) ?? failoverNotes(state);
+  for (const server of servers)
+    if (activityOf(state, server) === 'suspended')
+      yield { kind: 'serverSuspended', server, isReplaced: server !== master };
+  yield* serverNotes(state, faultNote);
+  yield* concernNotes(servers.flatMap((server) => viewsOf(state, server).map(({ view }) => view)));
+  yield* serverNotes(state, divergenceNote);
+  for (const voter of liveVoters(state))
+    yield* voter === self ? virtualAddressNotes(state) : (heartbeatOf(state, voter)?.virtualAddressNotes ?? []);
 }
 
-/** Notes about drained hosts, manual rejoin, a fixed master, backoff and the confirmation delay. */
-function waitingNotes(state: State): readonly Note[] {
-  const drained = votersOf(state).filter((voter) => isDrained(state, voter));
-  const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
-  const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
-  if (master === undefined) return notes;
-  if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
-  notes.push(...staleMasterNotes(state, master));
+/** Notes about manual rejoin, a stale or fixed master, backoff and the confirmation delay. */
+function* waitingNotes(state: State, master: ServerId): Notes {
+  const [failure, health] = [currentFailure(state), healthOf(state, master)];
+  if (failure !== null) yield { kind: 'serverFailed', ...failure, master };
+  if (state.isOdown && isAnswering(state, master) && hasLostData(state, health)) {
+    const isReplaceable = successors(state).length > 0 && !isMasterStillBest(state);
+    const awaited = awaitedServers(state, health);
+    if (awaited.length > 0 && (!isReplaceable || currentPause(state) !== null))
+      yield { kind: 'masterStale', master, awaited, forceCandidate: isReplaceable ? null : bestForcible(state) };
+  }
   if (awaitsOperator(state))
-    return state.isOdown && successors(state).length > 0 ? [...notes, { kind: 'fixedMasterDown', master }] : notes;
+    return yield* state.isOdown && !hasNoSuccessor(state) ? [{ kind: 'fixedMasterDown', master }] : [];
   const backoff = currentBackoff(state);
-  if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });
-  const delayMs = state.config.confirmDelayMs ?? 0;
-  return !isLossUnconfirmed(state) ? notes : [...notes, { kind: 'lossUnconfirmed', master, delayMs }];
-}
-
-/** Empty while a failover is about to replace the master. */
-function staleMasterNotes(state: State, master: ServerId): readonly Note[] {
-  const health = healthOf(state, master);
-  if (!state.isOdown || !isAnswering(state, master) || !hasLostData(state, health)) return [];
-  const isReplaceable = successors(state).length > 0 && !isMasterStillBest(state);
-  const awaited = awaitedServers(state, health);
-  if (awaited.length === 0 || (isReplaceable && currentPause(state) === null)) return [];
-  return [{ kind: 'masterStale', master, awaited, forceCandidate: isReplaceable ? null : bestForcible(state) }];
-}
-
-function quorumNotes(state: State): readonly Note[] {
-  return hasQuorum(state) ? [] : [{ kind: 'noQuorum', counts: voterCounts(state), firstStart: firstStartOf(state) }];
+  if (backoff !== null) yield { kind: 'backoff', ...backoff };
+  if (isLossUnconfirmed(state)) yield { kind: 'lossUnconfirmed', master, delayMs: state.config.confirmDelayMs ?? 0 };
 }
 
 /** Before the first group state no monitor has persistent state, so more of them must be present than later. */
-function firstStartOf(state: State): FirstStart | null {
-  if (state.record.groupState !== null) return null;
-  return {
-    monitor: state.config.self,
-    othersNeeded: peersNeededToRecover(votersOf(state).length),
-    isAlone: liveVoters(state).length <= 1,
-  };
+function* quorumNotes(state: State): Notes {
+  if (hasQuorum(state)) return;
+  const [othersNeeded, isAlone] = [peersNeededToRecover(votersOf(state).length), liveVoters(state).length <= 1];
+  const firstStart = state.record.groupState === null ? { monitor: state.config.self, othersNeeded, isAlone } : null;
+  yield { kind: 'noQuorum', counts: voterCounts(state), firstStart };
 }
 
-/** Why nobody can write to a master that responds; empty if only the quorum is missing. */
-function writeNotes(state: State): readonly Note[] {
-  const stop = writeStop(state);
-  const master = state.record.groupState?.master;
-  if (stop === null || master === undefined || (stop.cause === 'no-lease' && !hasQuorum(state))) return [];
-  return [{ kind: 'writesRefused', master, stop, successor: healthierSuccessor(state) }];
+/** Notes about a master that responds. A missing quorum has a note of its own. */
+function* writeNotes(state: State, master: ServerId): Notes {
+  const [stop, lost, replicas] = [writeStop(state), lostSync(state, master), unmanagedReplicasOf(state)];
+  if (stop !== null && (stop.cause !== 'no-lease' || hasQuorum(state)))
+    yield { kind: 'writesRefused', master, stop, successor: healthierSuccessor(state) };
+  if (lost !== null) yield { kind: 'syncLost', master, linked: lost.linked, needed: lost.needed };
+  if (replicas.length > 0 && isReachable(state, master)) yield { kind: 'unmanagedReplicas', master, replicas };
 }
 
-function syncNotes(state: State): readonly Note[] {
-  const master = state.record.groupState?.master;
-  const lost = master === undefined ? null : lostSync(state, master);
-  return master === undefined || lost === null
-    ? []
-    : [{ kind: 'syncLost', master, linked: lost.linked, needed: lost.needed }];
-}
-
-function unmanagedReplicaNotes(state: State): readonly Note[] {
-  const [master, replicas] = [state.record.groupState?.master, unmanagedReplicasOf(state)];
-  const isKnown = master !== undefined && isReachable(state, master);
-  return isKnown && replicas.length > 0 ? [{ kind: 'unmanagedReplicas', master, replicas }] : [];
-}
-
-function monitorNotes(state: State): readonly Note[] {
-  const present = liveVoters(state);
-  const absent = votersOf(state).filter((voter) => !present.includes(voter));
-  const notes: Note[] = hasQuorum(state) ? absent.map((monitor) => absenceOf(state, monitor)) : [];
-  for (const monitor of present) {
-    const cause = mutedReason(state, monitor);
-    if (cause !== null) notes.push({ kind: 'monitorMuted', monitor, cause });
-    const heartbeat = state.peers.get(monitor)?.heartbeat;
-    const load = loadOf(state, monitor);
-    if (isTooLate(state, load.lateMs)) notes.push({ kind: 'monitorLate', monitor, lateMs: load.lateMs });
-    if (isOverloaded(load)) notes.push({ kind: 'monitorOverloaded', monitor });
-    const requestedMs = heartbeat?.lease?.lengthMs ?? 0;
-    const maxMs = maxLengthMs(state.config);
-    if (requestedMs > maxMs) notes.push({ kind: 'leaseTooLong', monitor, requestedMs, maxMs });
+function* monitorNotes(state: State): Notes {
+  for (const monitor of hasQuorum(state) ? votersOf(state) : []) {
+    const epoch = state.peers.get(monitor)?.claimed ?? null;
+    if (isPresent(state, monitor)) continue;
+    yield epoch !== null && isImpossible(state, epoch)
+      ? { kind: 'monitorIgnored', monitor, epoch }
+      : { kind: 'monitorAbsent', monitor };
   }
-  return notes;
+  for (const monitor of liveVoters(state)) {
+    const [cause, load] = [mutedReason(state, monitor), loadOf(state, monitor)];
+    if (cause !== null) yield { kind: 'monitorMuted', monitor, cause };
+    if (isTooLate(state, load.lateMs)) yield { kind: 'monitorLate', monitor, lateMs: load.lateMs };
+    if (isOverloaded(load)) yield { kind: 'monitorOverloaded', monitor };
+    const [requestedMs, maxMs] = [heartbeatOf(state, monitor)?.lease?.lengthMs ?? 0, maxLengthMs(state.config)];
+    if (requestedMs > maxMs) yield { kind: 'leaseTooLong', monitor, requestedMs, maxMs };
+  }
 }
 
-function absenceOf(state: State, monitor: MonitorId): Note {
-  const epoch = state.peers.get(monitor)?.claimed ?? null;
-  return epoch !== null && isImpossible(state, epoch)
-    ? { kind: 'monitorIgnored', monitor, epoch }
-    : { kind: 'monitorAbsent', monitor };
-}
-
-const DISPUTE_MS = 10_000;
-
-/**
- * Two monitors hold different group states of one version: a state file was replaced by an older one, or by the file of
- * another group.
- */
-function disputeNotes({ disputed, now, config }: State): readonly Note[] {
-  if (disputed === null || now - disputed.atMs > DISPUTE_MS) return [];
-  return [{ kind: 'groupStatesDiffer', monitors: [config.self, disputed.by] }];
-}
-
-/** Why there is no first group state yet. Empty without a quorum: then the missing quorum is the reason. */
-function startNotes(state: State): readonly Note[] {
-  if (state.record.groupState !== null || !hasQuorum(state)) return [];
+/** Why a quorum has not written a first group state yet. */
+function startNotes(state: State): Notes {
   const servers = state.config.picksFirstMaster === true ? firstCandidates(state) : serversOf(state);
-  const masters = servers.filter(
-    (server) => isReachable(state, server) && healthOf(state, server).report?.role === 'master',
-  );
+  const silent = servers.filter((server) => !isReachable(state, server));
+  const masters = servers.filter((each) => !silent.includes(each) && healthOf(state, each).report?.role === 'master');
   if (masters.length > 1) return [{ kind: 'severalMasters', masters, servers }];
   if (soleMaster(state) !== null) return [];
-  const silent = servers.filter((server) => !isReachable(state, server));
   if (silent.length > 0) return [{ kind: 'serversAwaited', servers: silent }];
   return masters.length === 1 ? [] : [{ kind: 'noMaster', servers }];
 }
@@ -357,12 +294,6 @@ function busyNotes(state: State): readonly Note[] | null {
   return isLeased && isFailoverAllowed(state) ? [{ ...note, why: 'needs-kill' }] : null;
 }
 
-function suspensionNotes(state: State): readonly Note[] {
-  return serversOf(state)
-    .filter((server) => activityOf(state, server) === 'suspended')
-    .map((server) => ({ kind: 'serverSuspended', server, isReplaced: server !== state.record.groupState?.master }));
-}
-
 function failoverNotes(state: State): readonly Note[] {
   const { groupState } = state.record;
   if (groupState?.master === undefined) return [];
@@ -385,12 +316,8 @@ function failoverNotes(state: State): readonly Note[] {
 }
 
 /** One note for each server, from the first monitor by name whose view gives one. */
-function serverNotes(state: State, noteOf: (seen: SeenView) => Note | null): readonly Note[] {
-  return serversOf(state).flatMap((server) =>
-    sortedViews(state, server)
-      .flatMap((seen) => noteOf(seen) ?? [])
-      .slice(0, 1),
-  );
+function serverNotes(state: State, noteOf: (seen: SeenView) => Note | null): Notes {
+  return serversOf(state).flatMap((server) => sortedViews(state, server).map(noteOf).find(Boolean) ?? []);
 }
 
 export function faultNote({ monitor, view: { server, faultDetail } }: SeenView): Note | null {
@@ -399,17 +326,8 @@ export function faultNote({ monitor, view: { server, faultDetail } }: SeenView):
 
 /** Why a server that came back is not a replica yet. */
 function divergenceNote({ monitor, view: { server, divergence } }: SeenView): Note | null {
-  return divergence?.kind === 'failed'
-    ? { kind: 'divergedWritesNotSaved', server, monitor, reason: divergence.reason }
-    : null;
-}
-
-/** The virtual address notes of every present monitor, in voter order. */
-function allAddressNotes(state: State): readonly Note[] {
-  const { self } = state.config;
-  return liveVoters(state).flatMap((voter) =>
-    voter === self ? virtualAddressNotes(state) : (state.peers.get(voter)?.heartbeat?.virtualAddressNotes ?? []),
-  );
+  if (divergence?.kind !== 'failed') return null;
+  return { kind: 'divergedWritesNotSaved', server, monitor, reason: divergence.reason };
 }
 
 /** The concerns of a server, if the monitor still gets reports from it. Those of a loading server are its last process's. */
@@ -422,8 +340,8 @@ export function concernsIn({ concerns = [], isDown, evidence, fault }: View): re
 export function concernNotes(views: readonly View[]): readonly Note[] {
   const concerns = views.flatMap(concernsIn);
   return (['concern', 'notice'] as const).flatMap((kind) => {
-    const texts = concerns.flatMap(({ text, isNotice = false }) =>
-      isNotice === (kind === 'notice') ? (text ?? []) : [],
+    const texts = concerns.flatMap(({ text, isNotice }) =>
+      (isNotice ? 'notice' : 'concern') === kind ? (text ?? []) : [],
     );
     return [...new Set(texts)].toSorted().map((problem) => ({ kind, problem }));
   });

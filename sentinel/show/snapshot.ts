@@ -1,22 +1,24 @@
 // The snapshot: one monitor's view of a group at one moment, as read-only plain data.
 
-import { healthOf, viewOf, masterHealth } from '../state/servers.js';
-import { localMonitorOf, serversOf, votersOf, abstainsUntilMs } from '../kernel/index.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { MuteCause } from '../model/outcome.js';
-import type { Details, Position } from '../model/report.js';
+import { isNeverPromoted } from '../model/config.js';
 import type { Acknowledgements, Former, Phase } from '../model/group-state.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { Heartbeat } from '../model/message.js';
+import { lagBehind } from '../model/position.js';
+import type { Details, Position } from '../model/report.js';
+import type { MuteCause } from '../model/request.js';
+import { abstainsUntilMs, localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
+import type { ServerHealth } from '../state/health.js';
+import { healthOf, masterHealth, type State } from '../state/state.js';
+import { hasQuorum, masterMonitor, needed, quorumOf } from '../members/members.js';
+import { heartbeatOf, isPresent } from '../members/presence.js';
+import { heldMs, promiseLeft } from '../lease/lease.js';
+import { isServerOdown, sortedViews, type SeenView } from '../detection/verdict.js';
+import { soleMaster } from '../successor/successor.js';
 import { writeStop, type WriteStop } from '../fencing/write-stop.js';
+import { leadsEpoch } from '../consensus/heartbeat.js';
 import { notesOf, type Note } from './notes.js';
 import { statusOf, type Status } from './status.js';
-import { isNeverPromoted } from '../model/config.js';
-import { hasQuorum, isPresent, needed, quorumOf, masterMonitor, heartbeatOf } from '../members/members.js';
-import { leadsEpoch } from '../consensus/heartbeat.js';
-import { soleMaster } from '../successor/successor.js';
-import { isServerOdown, sortedViews, type SeenView } from '../detection/verdict.js';
-import { heldMs, promiseLeft } from '../lease/lease.js';
-import { lagBehind } from '../model/position.js';
-import type { State } from '../state/state.js';
 
 export interface GroupSnapshot {
   readonly group: string;
@@ -72,11 +74,7 @@ export interface LeaseSnapshot {
   /** How much longer this monitor refuses to vote, as after a restart. Absent in a watched group. */
   readonly abstainsMs?: number;
   /** Active promises and their remaining time in ms, sorted by monitor. */
-  readonly promises: readonly {
-    readonly monitor: MonitorId;
-    readonly localMonitor: MonitorId;
-    readonly leftMs: number;
-  }[];
+  readonly promises: readonly ({ readonly monitor: MonitorId } & NonNullable<Heartbeat['promise']>)[];
 }
 
 /** One server, as the group sees it. */
@@ -148,68 +146,66 @@ export function snapshot(state: State): GroupSnapshot {
     ...(groupState?.acknowledgements && { acknowledgements: groupState.acknowledgements }),
     virtualAddress: state.config.hasVirtualAddress ? state.virtualAddress.state : null,
     writeStop: writeStop(state),
-    notes: notesOf(state),
+    notes: [...notesOf(state)],
   };
 }
 
-/** The server to which clients are sent. */
+/** The server to which clients are sent. During a takeover, that is the one that the previous supervisor has chosen. */
 export function clientMasterOf(state: State): ServerId | null {
-  return state.unreportedSwitch?.from ?? state.record.groupState?.master ?? interimMaster(state);
-}
-
-/** During a takeover, clients keep finding the master that the previous supervisor has chosen. */
-function interimMaster(state: State): ServerId | null {
-  return state.config.isTakingOver === true ? soleMaster(state) : null;
+  const known = state.unreportedSwitch?.from ?? state.record.groupState?.master;
+  return known ?? (state.config.isTakingOver === true ? soleMaster(state) : null);
 }
 
 function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
   const { groupState } = state.record;
   const health = healthOf(state, server);
-  const own = viewOf(state, health);
+  const barred = isNeverPromoted(state.config, server) && {
+    details: { ...health.report?.details, promotion: 'never' },
+  };
   return {
-    server,
+    ...probedSnapshot(health, masterHealth(state), state.now),
+    ...barred,
     role: groupState === null ? null : server === groupState.master ? 'master' : 'replica',
     status: statusOf(state, server),
     localMonitor: localMonitorOf(state, server),
-    priority: own.priority,
-    position: own.position,
-    lagBytes: lagOf(state, server, own.position),
-    isLinked: own.isLinked,
-    isSdown: health.isDown,
     isOdown: isServerOdown(state, server),
-    sdownForMs: health.downSinceMs === null ? null : state.now - health.downSinceMs,
-    answeredAgoMs: own.answeredAgoMs,
-    instance: health.report?.instance ?? null,
-    details: isNeverPromoted(state.config, server)
-      ? { ...health.report?.details, promotion: 'never' }
-      : health.report?.details,
     views: sortedViews(state, server),
+  };
+}
+
+/** The part of a server's snapshot that comes from this monitor's own probes, in a led or a watched group. */
+export function probedSnapshot(health: ServerHealth, master: ServerHealth | null, now: number) {
+  const { server, report, downSinceMs, answeredAtMs } = health;
+  const [position, reference] = [report?.position ?? null, health === master ? null : master?.report?.position];
+  return {
+    server,
+    priority: report?.priority ?? null,
+    position,
+    lagBytes: position && reference ? lagBehind(reference, position) : null,
+    isLinked: report?.upstream?.isLinked === true && !health.isDropped,
+    isSdown: health.isDown,
+    sdownForMs: downSinceMs === null ? null : now - downSinceMs,
+    answeredAgoMs: answeredAtMs === null ? null : Math.max(0, Math.round(now - answeredAtMs)),
+    instance: report?.instance ?? null,
+    ...(report?.details && { details: report.details }),
   };
 }
 
 function leaseSnapshot(state: State): LeaseSnapshot {
   const { groupState } = state.record;
   const localMonitor = masterMonitor(state);
-  const own = { monitor: state.config.self, promise: promiseLeft(state), held: heldMs(state) };
-  const others = [...state.peers.keys()].map((monitor) => {
-    const { promise = null, heldMs: held = null } = heartbeatOf(state, monitor) ?? {};
-    return { monitor, promise, held };
-  });
-  const all = [own, ...others].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
+  const own = { promise: promiseLeft(state), heldMs: heldMs(state) };
+  const wordOf = (monitor: MonitorId | null) => (monitor === state.config.self ? own : heartbeatOf(state, monitor));
+  const voters = votersOf(state).toSorted();
+  const promises = voters.map((monitor) => ({ monitor, promise: wordOf(monitor)?.promise }));
   return {
     isOn: localMonitor !== null,
     localMonitor,
     ...(groupState?.isDisarmed && { isDisarmed: true }),
-    heldMs: all.find(({ monitor }) => monitor === localMonitor)?.held ?? null,
+    heldMs: wordOf(localMonitor)?.heldMs ?? null,
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
-    promises: all.flatMap(({ monitor, promise }) => (promise === null ? [] : [{ monitor, ...promise }])),
+    promises: promises.flatMap(({ monitor, promise }) => (promise ? { monitor, ...promise } : [])),
   };
-}
-
-function lagOf(state: State, server: ServerId, position: Position | null): number | null {
-  const master = masterHealth(state);
-  const held = master?.report?.position ?? null;
-  return held === null || position === null || server === master?.server ? null : lagBehind(held, position);
 }
 
 function monitorSnapshot(state: State, monitor: MonitorId): MonitorSnapshot {

@@ -1,20 +1,18 @@
 // Derives each server's status from all monitors' views.
 
-import { healthOf } from '../state/servers.js';
-import { localMonitorOf, serversOf, votersOf } from '../kernel/index.js';
-import { isRestoredByHand, hasLostData } from '../data/lost-data.js';
-import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { Activity, CopyProgress, Fault } from '../model/report.js';
-import { activityOf } from '../detection/activity.js';
-import { knownLag } from '../successor/force.js';
-import { isAnswering } from '../successor/successor.js';
-import { isSuspected, isLost, sortedViews, type SeenView } from '../detection/verdict.js';
-import type { State } from '../state/state.js';
+import { serversOf, votersOf } from '../kernel/index.js';
+import { healthOf, viewOf, type State } from '../state/state.js';
+import { failedServer } from '../maintenance/restrictions.js';
+import { hasQuorum, isAttended, needed, usableVoters } from '../members/members.js';
 import { isDisarmed } from '../lease/disarm.js';
+import { activityOf } from '../detection/activity.js';
+import { isAnswering, isLost, isSuspected, localView, sortedViews, type SeenView } from '../detection/verdict.js';
+import { knownLag } from '../successor/force.js';
+import { hasLostData, isRestoredByHand } from '../data/high-water-mark.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
-import { failedServer } from '../maintenance/pause.js';
 import { concernsIn } from './notes.js';
 
 /**
@@ -166,21 +164,14 @@ function isReconnecting(state: State, { follows, isSyncing }: View): boolean {
 
 const RECONNECT_GRACE_MS = 5000;
 
-/**
- * The view of the server's local monitor; otherwise that of the first monitor that knows something about the server.
- */
+/** The view of the server's local monitor; otherwise that of the first monitor that knows the server. */
 function bestView(state: State, server: ServerId, sorted: readonly SeenView[]): View {
-  const localMonitor = localMonitorOf(state, server);
-  const telling = sorted.filter(({ view }) => view.role !== null || view.fault !== null);
-  const found = telling.find(({ monitor }) => monitor === localMonitor) ?? telling[0] ?? sorted[0];
-  if (found === undefined) throw new TypeError('the local view is missing');
-  return found.view;
+  const views = [localView(state, server), ...sorted.map(({ view }) => view)];
+  return views.find((view) => view && (view.role ?? view.fault) !== null) ?? viewOf(state, healthOf(state, server));
 }
 
 /** The evidence that most monitors have. */
 export function mostFrequent(all: readonly (Evidence | null)[]): Evidence {
-  const counts = new Map<Evidence, number>();
-  for (const each of all) if (each !== null) counts.set(each, (counts.get(each) ?? 0) + 1);
-  const sorted = [...counts].toSorted(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
-  return sorted[0]?.[0] ?? 'silent';
+  const count = (evidence: Evidence): number => all.filter((each) => each === evidence).length;
+  return all.filter((each) => each !== null).toSorted((a, b) => count(b) - count(a) || (a < b ? -1 : 1))[0] ?? 'silent';
 }

@@ -1,11 +1,11 @@
 // What a monitor knows of one server.
 
-import type { Recent } from '../model/recent.js';
-import { NEVER } from './timers.js';
-import type { Streak } from './master.js';
 import type { ServerId } from '../model/ids.js';
-import type { View, Evidence } from '../model/message.js';
-import type { ServerReport, Position, ProcessReport, Fault } from '../model/report.js';
+import type { Evidence, View } from '../model/message.js';
+import type { Recent } from '../model/recent.js';
+import type { Fault, Position, ProcessReport, ServerReport } from '../model/report.js';
+import type { Streak } from './master.js';
+import { NEVER } from './timers.js';
 
 /** What one monitor knows of one server from its own probes. Times are monotonic ms. */
 export class ServerHealth {
@@ -64,8 +64,6 @@ export class ServerHealth {
   fencedSinceMs: number | null = null;
   /** When the recorded master first reported the replica role; null if it does not. */
   mismatchSinceMs: number | null = null;
-  /** Whether peers were already asked to probe the server since it stopped answering. */
-  hasAlertedPeers = false;
   /** For the local server: what the host showed of its process while it did not respond; otherwise null. */
   process: ProcessReport | null = null;
   /** When the host was last asked for that. */

@@ -1,11 +1,11 @@
 // The states and tasks of the leadership state machine, and its delegated actions. The rules are in leader/.
 
-import type { DelegatedAction, Action } from '../model/action.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { Vote, Message } from '../model/message.js';
-import type { AbortCause } from '../model/outcome.js';
-import type { Position } from '../model/report.js';
+import type { DelegatedAction } from '../model/action.js';
 import type { Amendment, GroupState } from '../model/group-state.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { ActionRequest, Vote } from '../model/message.js';
+import type { Position } from '../model/report.js';
+import type { AbortCause } from '../model/request.js';
 
 /** Times are monotonic ms; `sinceMs` is when the state was entered. */
 export type Leadership = Idle | Looking | Campaigning | Leading | Underway;
@@ -161,25 +161,12 @@ export function isChangingMembers(leadership: Leadership): leadership is Underwa
   return isExecuting(leadership, 'update') && 'next' in leadership.task.proposed;
 }
 
-/** The actions that this monitor has delegated, and those that were delegated to it. */
-export class RemoteActions {
-  /** Number of the latest request. */
-  seq = 0;
-  /** The requests without a response, by their number. */
-  readonly open = new Map<number, PendingAction>();
-  /** The latest request of each leader to this monitor, with its reply; that is null while the action runs. */
-  readonly received = new Map<MonitorId, { readonly epoch: Epoch; readonly seq: number; reply: Message | null }>();
-}
-
-export interface PendingAction {
-  readonly action: Action;
-  readonly server: ServerId;
-  /** The epoch that this monitor led when it asked; null if it led none. */
-  readonly epoch: Epoch | null;
-  /** The monitor that was asked; null if nobody can do it. */
-  readonly localMonitor: MonitorId | null;
-  /** When it counts as failed, on the monotonic clock. */
+/** The action that a leader has delegated, and waits for. */
+export interface Delegated {
+  readonly action: DelegatedAction;
+  /** The request, and when it was first sent; null if no monitor could be asked. */
+  readonly sent: { readonly to: MonitorId; readonly message: ActionRequest; readonly atMs: number } | null;
+  repeatAtMs: number;
+  /** When it counts as failed. */
   readonly untilMs: number;
-  /** For a request that was sent: when it is repeated, and until when the local monitor may start. */
-  readonly repeat?: { readonly action: DelegatedAction; atMs: number; readonly beginByMs: number };
 }

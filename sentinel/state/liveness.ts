@@ -1,45 +1,55 @@
 // What all groups of one monitor share: the heartbeats on its links, its scheduling delay, and the number of its groups.
 
 import { clamp } from '../model/config.js';
-import { createLink, createLinks, type LinksView, type LinkView } from '../kernel/index.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage, Load } from '../model/message.js';
 import type { Recent } from '../model/recent.js';
+import { createLink, createLinks, type LinksView, type LinkView } from '../kernel/index.js';
+import { NEVER } from './timers.js';
 
 /** Times are monotonic ms. */
-export interface Liveness extends LinksView {
+export interface Liveness extends Omit<LinksView, 'links'>, Shared {}
+
+const NO_LOAD: Load = { lateMs: 0, backlogMs: 0, postponedMs: 0 };
+
+class Shared {
   /** When this monitor was last known to be running. */
-  now: number;
-  /** The running groups by name, and the shortest of their intervals; null after a change. */
-  readonly groups: Map<string, Cadence>;
-  cadence: Cadence | null;
+  now = 0;
+  /** The running groups by name, and the shortest of their intervals. */
+  readonly groups = new Map<string, Cadence>();
+  cadence = shortestCadence([]);
   /** Since when each group has been between an election and a writable master. */
-  readonly changes: Map<string, number>;
+  readonly changes = new Map<string, number>();
   /** The groups that can only wait: for their turn to hold an election, or for a majority. */
-  readonly waiting: Set<string>;
+  readonly waiting = new Set<string>();
   /** Whether the next tick sends a heartbeat before the interval has passed. */
-  isHurried: boolean;
-  readonly startedAtUnixMs: number;
+  isHurried = false;
+  readonly startedAtUnixMs: number = 0;
   /** The latest cause of a renewal. */
-  latest: 'heartbeat' | 'acknowledgement';
+  latest: 'heartbeat' | 'acknowledgement' = 'heartbeat';
   /** When the next tick is due, and how late the latest ticks came. */
-  dueAtMs: number;
-  late: Recent;
+  dueAtMs = Number.POSITIVE_INFINITY;
+  late: Recent = [];
   /** The highest median delay of the last seconds. */
-  peak: { readonly ms: number; readonly atMs: number };
+  peak = { ms: 0, atMs: NEVER };
   /** When this monitor or a peer was last short of CPU time. */
-  busyAtMs: number;
+  busyAtMs = NEVER;
   /** The latest suspension of this process; null if there was none. */
-  stall: { readonly endMs: number; readonly ms: number } | null;
-  load: Load;
-  readonly links: Map<MonitorId, Link>;
-  effects: LivenessEffect[];
+  stall: { readonly endMs: number; readonly ms: number } | null = null;
+  load = NO_LOAD;
+  readonly links = new Map<MonitorId, Link>();
+  effects: LivenessEffect[] = [];
 }
 
 /** A group's intervals of the same names. */
 export interface Cadence {
   readonly heartbeatMs: number;
   readonly tiltTriggerMs: number;
+}
+
+export function shortestCadence([...all]: Iterable<Cadence>): Cadence {
+  const heartbeatMs = Math.min(1000, ...all.map((each) => each.heartbeatMs));
+  return { heartbeatMs, tiltTriggerMs: Math.min(2000, ...all.map((each) => each.tiltTriggerMs)) };
 }
 
 export type LivenessEffect =
@@ -65,29 +75,9 @@ export interface Link extends LinkView {
   load: Load;
 }
 
-const NO_LOAD: Load = { lateMs: 0, backlogMs: 0, postponedMs: 0 };
-
 export function createLiveness({ now, unixOffsetMs }: { now: number; unixOffsetMs: number }): Liveness {
-  const unixMs = Math.max(0, Math.round(now + unixOffsetMs));
-  return {
-    now,
-    groups: new Map(),
-    cadence: null,
-    changes: new Map(),
-    waiting: new Set(),
-    ...createLinks(unixMs),
-    isHurried: false,
-    startedAtUnixMs: unixMs,
-    latest: 'heartbeat',
-    dueAtMs: Number.POSITIVE_INFINITY,
-    late: [],
-    peak: { ms: 0, atMs: now },
-    busyAtMs: Number.NEGATIVE_INFINITY,
-    stall: null,
-    load: NO_LOAD,
-    links: new Map(),
-    effects: [],
-  };
+  const startedAtUnixMs = Math.max(0, Math.round(now + unixOffsetMs));
+  return Object.assign(new Shared(), createLinks(startedAtUnixMs), { now, startedAtUnixMs });
 }
 
 /** Creates the entry on first use. */
@@ -111,13 +101,8 @@ export function longestBacklogMs({ load: own, links }: Liveness): number {
 const SPACING_MS = { perGroup: 50, max: 10_000 };
 
 /** The minimum interval between costly probes of one server that are not urgent. */
-export function spacingMs({ groups }: Liveness): number {
-  return Math.min(SPACING_MS.max, SPACING_MS.perGroup * groups.size);
-}
-
-/** The minimum interval between reports of one server whose group is at rest. */
-export function reportSpacingMs(liveness: Liveness): number {
-  return Math.min(SPACING_MS.max, 5 * spacingMs(liveness));
+export function spacingMs({ groups }: Liveness, cost = 1): number {
+  return Math.min(SPACING_MS.max, cost * SPACING_MS.perGroup * groups.size);
 }
 
 /** With this many other groups, waking them all at once keeps a monitor busy for a noticeable time. */

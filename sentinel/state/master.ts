@@ -1,7 +1,7 @@
 // The state of the master and of this host's part in it: its tenure, the local fence, and the virtual addresses.
 
-import { NEVER } from './timers.js';
 import type { Evidence } from '../model/message.js';
+import { NEVER } from './timers.js';
 
 /** The current master's record of health, which each new master begins anew. */
 export class Tenure {

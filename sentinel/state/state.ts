@@ -1,21 +1,20 @@
-// A monitor's complete state for one group, and the primitives that emit effects.
+// A monitor's complete state for one group, what it knows of each server, and the primitives that emit effects.
 
-import { VirtualAddressHold, Tenure, Guard } from './master.js';
-import { NEVER, type Timer } from './timers.js';
-import type { ServerHealth } from './health.js';
-import { send, type KernelView, type StandingView } from '../kernel/index.js';
-import type { EventData } from '../model/event.js';
-import { periodsOf, type CoreConfig, type Periods, type LeaseLength } from '../model/config.js';
-import { RemoteActions, type Leadership } from './leadership.js';
+import { periodsOf, type CoreConfig, type LeaseLength, type Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
+import type { EventData } from '../model/event.js';
+import type { DurableRecord, Membership, Version } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
+import type { ActionReply, Heartbeat, Message, SaveProgress, View, VoteRequest } from '../model/message.js';
 import type { Random } from '../model/random.js';
-import type { Liveness } from './liveness.js';
-import type { Position } from '../model/report.js';
-import type { DurableRecord } from '../model/record.js';
+import type { Activity, Position, ServerReport } from '../model/report.js';
 import type { Change } from '../model/request.js';
-import type { Membership, Version } from '../model/group-state.js';
+import { send, type KernelView, type StandingView } from '../kernel/index.js';
+import { ServerHealth } from './health.js';
+import type { Delegated, Leadership } from './leadership.js';
+import type { Liveness } from './liveness.js';
+import { Guard, Tenure, VirtualAddressHold } from './master.js';
+import { NEVER, type Timer } from './timers.js';
 
 /** Data without methods, so it can be copied and compared. The part that the kernel owns is read-only. */
 export interface State extends Omit<KernelView, keyof PolicyState>, PolicyState {}
@@ -64,7 +63,6 @@ export class PolicyState {
   isOdownReported = false;
   /** When that was last reported. */
   odownReportedAtMs = 0;
-  /** Whether this host is drained. */
   isDrained = false;
   /** An upper bound on the start of the pause. */
   pauseBeganMs: number;
@@ -100,7 +98,11 @@ export class PolicyState {
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null if there is none. */
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null = null;
   readonly corrections = new Map<ServerId, Correction>();
-  readonly asked = new RemoteActions();
+  /** The number of this monitor's latest `actionRequest`. */
+  actionSeq = 0;
+  delegated: Delegated | null = null;
+  /** The latest `actionRequest` that this monitor has accepted, with its reply; that is null while the action runs. */
+  accepted: { readonly epoch: Epoch; readonly seq: number; reply: ActionReply | null } | null = null;
   /** Diverged writes that this monitor is saving, or failed to save. */
   readonly divergences = new Map<ServerId, Divergence>();
   readonly random: Random;
@@ -169,28 +171,26 @@ class Sleep {
   slot = 0;
 }
 
-/** How the length of the lease is being changed. The rules are in lease/lease-length.ts and reconfigure.ts. */
+/** How the length of the lease is being changed. The rules are in lease/lease.ts and reconfigure.ts. */
 class LeaseLengthState {
   /** The previous setting, while the configured length has been raised but is not granted yet; otherwise null. */
   shorter: LeaseLength | null = null;
   /** Whether the lease must outlast a restart of this monitor. */
   isRestarting = false;
-  /** The longest lease that each voter has granted since the settings or the master last changed. */
-  readonly grantedMs = new Map<MonitorId, number>();
 }
 
 /** The monitors that this one wants links to, and the group state from which they were chosen. */
 class Connections {
   groupState: DurableRecord['groupState'] = null;
   isStale = true;
-  /** Whether each of these monitors is a former member. */
-  readonly wanted = new Map<MonitorId, boolean>();
   /** When it last tried to contact disconnected voters. */
   contactedAtMs = NEVER;
 }
 
 /** What this monitor knows of another one. */
 export class Peer {
+  /** Whether its link was requested as that of a former member; null until one is requested. */
+  isFormer: boolean | null = null;
   isLinked = false;
   /** Whether the last link ended because the peer's process exited. */
   hasClosed = false;
@@ -204,7 +204,9 @@ export class Peer {
   /** When its next heartbeat was due or its process exited, if its last link has ended; otherwise null. */
   missedAtMs: number | null = null;
   heartbeat: Heartbeat | null = null;
-  /** When that heartbeat itself came. The times in it count from then. */
+  /** What its last heartbeat said while it was not a member; null if there was none on this link. */
+  outsider: Outsider | null = null;
+  /** When `heartbeat` itself came. The times in it count from then. */
   heartbeatAtMs: number | null = null;
   /** Null if the link has never repeated that heartbeat. */
   standing: StandingView | null = null;
@@ -219,6 +221,8 @@ export class Peer {
   /** The version of the group state that was last pushed to it. */
   sentVersion: Version | null = null;
 }
+
+export type Outsider = Pick<Heartbeat, 'version' | 'muted'>;
 
 /** An operator's request that was accepted here and is not answered yet. */
 export interface PendingRequest {
@@ -314,4 +318,94 @@ export interface Divergence {
   readonly percent: number | null;
   /** Why saving failed; empty otherwise. */
   readonly reason: string;
+}
+
+/** Creates the entry on first use. */
+export function healthOf(state: State, server: ServerId): ServerHealth {
+  const known = state.serverHealth.get(server);
+  if (known !== undefined) return known;
+  const health = new ServerHealth(server, state.now);
+  state.serverHealth.set(server, health);
+  return health;
+}
+
+/** The health of the recorded master; null if there is none. */
+export function masterHealth(state: State): ServerHealth | null {
+  const master = state.record.groupState?.master;
+  return master === undefined ? null : healthOf(state, master);
+}
+
+/** The master, unless it is being changed; otherwise null. */
+export function stableMaster({ record: { groupState } }: State): ServerId | null {
+  return groupState?.phase === 'stable' ? (groupState.master ?? null) : null;
+}
+
+/** The position in the server's last report; null if it is unknown. */
+export function positionOf(state: State, server: ServerId): Position | null {
+  return healthOf(state, server).report?.position ?? null;
+}
+
+/** The server's last report, if it came at `sinceMs` or later. */
+export function reportSince(state: State, server: ServerId, sinceMs: number): ServerReport | null {
+  const { report, reportedAtMs } = healthOf(state, server);
+  return reportedAtMs !== null && reportedAtMs >= sinceMs ? report : null;
+}
+
+/** Probes the servers again within `gapMs`. */
+export function hurry(state: State, servers: readonly ServerId[], gapMs: number): void {
+  for (const health of servers.map((server) => healthOf(state, server)))
+    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + gapMs);
+}
+
+export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, health: ServerHealth): View {
+  const { report, provenLineage } = health;
+  const activity = localActivity(state, health);
+  // The detector keeps the fault until the next report, but it does not describe a server that is lost.
+  const fault = health.isDown && health.unansweredSinceMs !== null ? null : health.fault;
+  return {
+    server: health.server,
+    evidence: health.evidence,
+    isDown: health.isDown,
+    role: report?.role ?? null,
+    follows: report?.upstream?.master ?? null,
+    isLinked: report?.upstream?.isLinked === true && !health.isDropped,
+    isSyncing: isCopying(report),
+    refusal: report?.refusal ?? null,
+    priority: report?.priority ?? null,
+    position: report?.position ?? null,
+    fault: fault?.kind ?? null,
+    faultDetail: fault?.detail ?? null,
+    answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
+    divergence: saveProgressOf(state, health.server),
+    ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
+    ...(report?.safeguards && { safeguards: report.safeguards }),
+    ...(provenLineage !== null && provenLineage !== report?.position?.lineage && { formerLineage: provenLineage }),
+    ...(report?.isClosed && { isClosed: true }),
+    ...(report?.isRestored && { isRestored: true }),
+    ...(isDiscardable(state, health) && { mayDiscard: true }),
+    ...(activity !== null && { activity }),
+  };
+}
+
+/** Whether the diverged writes of the server's current process have been saved, or discarded by an operator. */
+export function isDiscardable(state: Pick<State, 'divergences'>, { server, report }: ServerHealth): boolean {
+  const known = state.divergences.get(server);
+  return (known?.state === 'saved' || known?.state === 'discarded') && known.instance === report?.instance;
+}
+
+/** Null for a remote server, and for one that responds. */
+export function localActivity({ guard }: Pick<State, 'guard'>, { process }: ServerHealth): Activity | null {
+  return process === null ? null : (guard.process ?? process.activity);
+}
+
+/** A replica that never had a link to its master counts as copying, even before the copy starts. */
+function isCopying(report: ServerReport | null): boolean {
+  const upstream = report?.upstream ?? null;
+  return upstream !== null && (upstream.isSyncing || (!upstream.isLinked && upstream.downMs === null));
+}
+
+function saveProgressOf(state: Pick<State, 'divergences'>, server: ServerId): SaveProgress | null {
+  const known = state.divergences.get(server);
+  if (known?.state === 'underway') return { kind: 'underway', percent: known.percent };
+  return known?.state === 'failed' ? { kind: 'failed', reason: known.reason } : null;
 }

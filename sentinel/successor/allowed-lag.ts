@@ -1,9 +1,8 @@
 // Converts a maximum lag that is a duration into bytes, from the master's progress as this monitor has seen it.
 
-import { masterHealth } from '../state/servers.js';
-import type { ServerHealth } from '../state/health.js';
 import type { ServerReport } from '../model/report.js';
-import type { State } from '../state/state.js';
+import type { ServerHealth } from '../state/health.js';
+import { masterHealth, type State } from '../state/state.js';
 
 /** Roughly how many samples cover the duration. */
 const SAMPLES = 16;
@@ -22,12 +21,8 @@ export function noteProgress({ config, record, now }: State, health: ServerHealt
   const [previous, last] = [known.at(-2), known.at(-1)];
   const isDense = previous !== undefined && last !== undefined && last.atMs - previous.atMs < maxLagMs / SAMPLES;
   const all = [...(isDense ? known.slice(0, -1) : known), { atMs: now, lineage, offset }];
-  health.progress = all.slice(
-    Math.max(
-      0,
-      all.findLastIndex(({ atMs }) => atMs <= now - maxLagMs),
-    ),
-  );
+  const first = all.findLastIndex(({ atMs }) => atMs <= now - maxLagMs);
+  health.progress = all.slice(Math.max(0, first));
 }
 
 /** How many bytes of the master's writes a successor may be missing. Writes between two samples count as evenly spread. */

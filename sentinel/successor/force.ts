@@ -1,16 +1,16 @@
 // Chooses a server for a forced promotion, and builds the refusals that suggest one.
 
-import { healthOf, positionOf } from '../state/servers.js';
-import { serversOf } from '../kernel/index.js';
-import { isUnstoppable } from '../lease/disarm.js';
-import { canPromote, isMasterFixed } from '../members/members.js';
 import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
-import type { MasterNotStopped, Outcome, Unfit } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
-import { currentPause } from '../maintenance/pause.js';
-import type { State } from '../state/state.js';
-import { hasNoSuccessor, isAnswering, replicaEligibility } from './successor.js';
+import type { MasterNotStopped, Outcome, Unfit } from '../model/request.js';
+import { serversOf } from '../kernel/index.js';
+import { healthOf, positionOf, type State } from '../state/state.js';
+import { currentPause } from '../maintenance/restrictions.js';
+import { canPromote, isMasterFixed } from '../members/members.js';
+import { isUnstoppable } from '../lease/disarm.js';
+import { isAnswering } from '../detection/verdict.js';
+import { hasNoSuccessor, whyUnfit } from './successor.js';
 
 /** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
 export function whyNotForcible(state: State, server: ServerId): Unfit | null {
@@ -51,7 +51,9 @@ export function knownLag(state: State, server: ServerId): number | null {
 /** The refusal when there is no eligible successor. If the master is down, it suggests a server to force. */
 export function noReplica(state: State): Outcome {
   const forceCandidate = state.isOdown ? bestForcible(state) : null;
-  return { kind: 'noReplica', replicas: replicaEligibility(state), ...(forceCandidate && { forceCandidate }) };
+  const others = serversOf(state).filter((server) => server !== state.record.groupState?.master);
+  const replicas = others.map((server) => ({ server, unfit: whyUnfit(state, server) }));
+  return { kind: 'noReplica', replicas, ...(forceCandidate && { forceCandidate }) };
 }
 
 export function masterNotStopped(state: State, master: ServerId): MasterNotStopped {

@@ -2,8 +2,8 @@
 
 import type { ServerId } from '../model/ids.js';
 import { lagBehind, reachIn } from '../model/position.js';
-import type { Unfit } from '../model/outcome.js';
 import type { Position, ServerReport } from '../model/report.js';
+import type { Unfit } from '../model/request.js';
 
 /** One server as a possible successor of the master. */
 export interface Candidate {
@@ -19,7 +19,6 @@ export interface Candidate {
   readonly isControllable: boolean;
   /** Whether its local monitor can get a lease, to unfence it. */
   readonly isGuarded: boolean;
-  /** Whether its host is drained. */
   readonly isDrained?: boolean;
   /** Whether the configuration bars it from becoming the master. */
   readonly isBarred?: boolean;
@@ -49,34 +48,21 @@ export type Exclusion =
   | { readonly unfit: 'link-down-too-long'; readonly downMs: number; readonly allowedMs: number }
   | { readonly unfit: Exclude<Unfit, 'too-far-behind' | 'link-down-too-long'> };
 
-/** Like `unfitness`, but includes the exceeded limit. */
-export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null {
-  const unfit = unfitness(candidate, rules);
-  const { report } = candidate;
-  switch (unfit) {
-    case 'too-far-behind':
-      return { unfit, missingBytes: missingBytes(report, rules.highWaterMark), allowedBytes: rules.maxLagBytes };
-    case 'link-down-too-long':
-      return { unfit, downMs: linkDownMs(report), allowedMs: rules.maxLinkDownMs };
-    default:
-      return unfit === null ? null : { unfit };
-  }
-}
-
 /** Why a server cannot be the successor; null if it can. */
-export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
-  const { report, isReachable, isControllable } = candidate;
-  if (candidate.isBarred === true) return 'never-promote';
-  if (!isReachable || report === null) return 'unreachable';
-  if (!isControllable) return 'no-monitor';
-  if (candidate.server === rules.failed) return 'failed';
-  if (report.priority === 0) return 'priority-0';
-  if (report.isUnpromotable === true) return 'unpromotable';
-  if (report.upstream?.isSyncing === true) return 'never-synced';
-  if (isUnproven(report, rules.highWaterMark)) return report.hasData === false ? 'never-synced' : 'unknown-age';
-  if (missingBytes(report, rules.highWaterMark) > rules.maxLagBytes) return 'too-far-behind';
-  if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
-  return rules.isUnconfirmed === true ? 'unconfirmed' : null;
+export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null {
+  const [{ report }, { highWaterMark, maxLagBytes: allowedBytes, maxLinkDownMs: allowedMs }] = [candidate, rules];
+  if (candidate.isBarred === true) return { unfit: 'never-promote' };
+  if (!candidate.isReachable || report === null) return { unfit: 'unreachable' };
+  if (!candidate.isControllable) return { unfit: 'no-monitor' };
+  if (candidate.server === rules.failed) return { unfit: 'failed' };
+  if (report.priority === 0) return { unfit: 'priority-0' };
+  if (report.isUnpromotable === true) return { unfit: 'unpromotable' };
+  if (report.upstream?.isSyncing === true) return { unfit: 'never-synced' };
+  if (isUnproven(report, highWaterMark)) return { unfit: report.hasData === false ? 'never-synced' : 'unknown-age' };
+  const [missing, downMs] = [missingBytes(report, highWaterMark), linkDownMs(report)];
+  if (missing > allowedBytes) return { unfit: 'too-far-behind', missingBytes: missing, allowedBytes };
+  if (downMs > allowedMs) return { unfit: 'link-down-too-long', downMs, allowedMs };
+  return rules.isUnconfirmed === true ? { unfit: 'unconfirmed' } : null;
 }
 
 /**
@@ -86,9 +72,9 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
-  const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
+  const fit = candidates.filter((candidate) => exclusion(candidate, rules) === null);
   const latest = latestPosition(fit, rules.highWaterMark);
-  return fit.toSorted((a, b) => compare(a, b, { latest, isPlanned: rules.isPlanned === true }));
+  return fit.toSorted((a, b) => compare(a, b, latest, rules.isPlanned === true));
 }
 
 /**
@@ -122,7 +108,7 @@ function extendsData(report: ServerReport | null, other: ServerReport | null): b
  * exclude a server that is ahead of an eligible one.
  */
 export function rulesAmong(candidates: readonly Candidate[], rules: Rules): Rules {
-  const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
+  const fit = candidates.filter((candidate) => exclusion(candidate, rules) === null);
   const ahead = candidates.filter(({ report }) => fit.some((each) => isAhead(report, each.report)));
   return { ...rules, maxLinkDownMs: Math.max(rules.maxLinkDownMs, ...ahead.map(({ report }) => linkDownMs(report))) };
 }
@@ -144,11 +130,7 @@ function latestPosition(candidates: readonly Candidate[], highWaterMark: Positio
   return later.toSorted((a, b) => b.offset - a.offset || (a.lineage < b.lineage ? -1 : 1))[0] ?? highWaterMark;
 }
 
-function compare(
-  a: Candidate,
-  b: Candidate,
-  { latest, isPlanned }: { latest: Position | null; isPlanned: boolean },
-): number {
+function compare(a: Candidate, b: Candidate, latest: Position | null, isPlanned: boolean): number {
   const byData = reachOf(b, latest) - reachOf(a, latest);
   const byFailure = Number(a.hasFailedRecently === true) - Number(b.hasFailedRecently === true);
   return (

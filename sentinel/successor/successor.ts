@@ -1,47 +1,37 @@
 // Applies the rules of selection.ts to the current state, to choose a successor or a group's first master.
 
-import { healthOf, stableMaster, masterHealth, positionOf } from '../state/servers.js';
-import { isDue } from '../state/timers.js';
-import { isEnough, localMonitorOf, serversOf, isLocalServer } from '../kernel/index.js';
-import { isNeverPromoted } from '../model/config.js';
+import { isNeverPromoted, isRuleOn } from '../model/config.js';
+import { forcedTarget } from '../model/group-state.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { ReplicaEligibility, Unfit } from '../model/outcome.js';
 import { furthest, sharedLineage } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
-import { forcedTarget } from '../model/group-state.js';
-import {
-  canActOn,
-  isAttended,
-  isHeardByOthers,
-  isPresent,
-  livenessMs,
-  canPromote,
-  isMasterFixed,
-} from '../members/members.js';
+import type { Unfit } from '../model/request.js';
+import { isEnough, isLocalServer, localMonitorOf, serversOf } from '../kernel/index.js';
+import { canReport, isUnusable } from '../state/health.js';
+import { healthOf, masterHealth, positionOf, stableMaster, type State } from '../state/state.js';
+import { currentRestore, failedServer, isDrained } from '../maintenance/restrictions.js';
+import { canActOn, canPromote, isAttended, isMasterFixed } from '../members/members.js';
+import { hears, isHeardByOthers, isPresent } from '../members/presence.js';
+import { isTooLate, loadOf } from '../links/pace.js';
 import { isDisarmed } from '../lease/disarm.js';
-import { missingMs } from '../detection/detector.js';
-import { backPressureMs, isTooLate, loadOf, positionWaitMs, probePeriodMs, usualMs } from '../links/pace.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { currentRestore } from '../maintenance/restore.js';
-import {
-  exclusion,
-  isRefusing,
-  missingBytes,
-  rank,
-  rulesAmong,
-  sourceAmong,
-  type Candidate,
-  type Exclusion,
-  type Rules,
-} from './selection.js';
-import type { State } from '../state/state.js';
-import { isUnusable, canReport } from '../state/health.js';
 import { isReplayed, isReturning } from '../detection/activity.js';
-import { allowedLagBytes } from './allowed-lag.js';
+import { missingMs } from '../detection/detector.js';
 import { pastFailureOf } from '../detection/failures.js';
-import { isLost, isReachableByMajority, mayBeReachableByMajority, viewsOf } from '../detection/verdict.js';
+import {
+  hasFreshReport,
+  isAnswering,
+  isLost,
+  isReachable,
+  isReachableByMajority,
+  localView,
+  mayBeReachableByMajority,
+  peerHighWaterMarks,
+  viewsOf,
+} from '../detection/verdict.js';
 import { isCoveredBySync, neededWitnesses } from '../synchronous/witnesses.js';
-import { failedServer, isDrained } from '../maintenance/pause.js';
+import { allowedLagBytes } from './allowed-lag.js';
+import { exclusion, isRefusing, missingBytes, rank, rulesAmong, sourceAmong } from './selection.js';
+import type { Candidate, Exclusion, Rules } from './selection.js';
 
 /** A replica's link may have been down for this many times `downAfter`, plus the time that the master has been down. */
 const LINK_DOWN_FACTOR = 10;
@@ -67,17 +57,11 @@ export function successors(state: State, allowance = NO_LOSS): readonly ServerId
  * this monitor's own may be old. There are none after a failover has failed to replace the suspended master.
  */
 export function undisputedSuccessors(state: State): readonly ServerId[] {
-  if (state.guard.hasFailoverFailed) return [];
-  const marks = peerHighWaterMarks(state);
-  return successors(state).filter((server) => marks.every((mark) => isNearHighWaterMark(state, server, mark)));
+  return state.guard.hasFailoverFailed ? [] : successors(state).filter((server) => isUndisputed(state, server));
 }
 
-/** The high-water marks of the present peers that have the same master, and consider it down. */
-export function peerHighWaterMarks(state: State): readonly Position[] {
-  const master = state.record.groupState?.master;
-  return [...state.peers].flatMap(([monitor, { heartbeat }]) =>
-    isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
-  );
+export function isUndisputed(state: State, server: ServerId): boolean {
+  return peerHighWaterMarks(state).every((mark) => isNearHighWaterMark(state, server, mark));
 }
 
 /** Whether the master is down, and no server could replace it without an operator. */
@@ -244,45 +228,10 @@ export function isNearHighWaterMark(state: State, server: ServerId, voted: Posit
   return missingBytes(healthOf(state, server).report, highWaterMark) <= rulesOf(state).maxLagBytes;
 }
 
-/** The eligibility of every server except the master. */
-export function replicaEligibility(state: State): readonly ReplicaEligibility[] {
-  const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
-  return replicas.map((server) => ({ server, unfit: whyUnfit(state, server) }));
-}
-
-/** Whether the server responds now, as far as this monitor can see. */
-export function isReachable(state: State, server: ServerId): boolean {
-  return !healthOf(state, server).isDown && isAnswering(state, server);
-}
-
-/** Whether the server responds, even if it counts as down because of its role or its data. */
-export function isAnswering(state: State, server: ServerId): boolean {
-  const health = healthOf(state, server);
-  if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
-  if (health.report === null || health.answeredAtMs === null) return false;
-  // A sleeping group leaves some servers to their local monitors, and a backlog puts probes off.
-  const delayMs = backPressureMs(state) + state.liveness.load.postponedMs;
-  const sinceMs = Math.max(health.answeredAtMs, state.sleep.roundAtMs) + delayMs;
-  return state.now - sinceMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
-}
-
 /** Whether the server responds, and its monitor can make it the master, or it is one that needs no monitor. */
 export function canServe(state: State, server: ServerId): boolean {
   if (!isReachable(state, server)) return false;
   return isAttended(state, server) || (isDisarmed(state) && healthOf(state, server).report?.role === 'master');
-}
-
-/**
- * Whether every responsive server has reported since `sinceMs`, or the wait for it has timed out. The wait for a server
- * that has joined since then begins when it joins.
- */
-export function isSeenSince(state: State, sinceMs: number): boolean {
-  const master = state.record.groupState?.master;
-  return serversOf(state).every((server) => {
-    const { isDown, reportedAtMs, watchedSinceMs } = healthOf(state, server);
-    if (server === master || isDown || (reportedAtMs ?? -1) >= sinceMs) return true;
-    return isDue(state, 'election', Math.max(sinceMs, watchedSinceMs) + positionWaitMs(state));
-  });
 }
 
 /**
@@ -295,9 +244,7 @@ export function presentMaster(state: State): ServerId | null {
   return master.report?.role === 'master' && !lacksData(state, master.report) ? master.server : null;
 }
 
-/**
- * Whether the server is further behind the master's saved position (the high-water mark) than the configuration allows.
- */
+/** Whether the server is further behind the high-water mark than the configuration allows. */
 export function lacksData(state: State, report: ServerReport): boolean {
   return missingBytes(report, state.record.highWaterMark) > state.config.maxLagBytes;
 }
@@ -357,21 +304,14 @@ function candidatesOf(state: State): readonly Candidate[] {
 
 /** Whether the server's local monitor reports that it cannot act on it. */
 function isFaultyLocally(state: State, server: ServerId): boolean {
-  const localMonitor = localMonitorOf(state, server);
-  return viewsOf(state, server).some(({ monitor, view }) => monitor === localMonitor && view.fault !== null);
+  return (localView(state, server)?.fault ?? null) !== null;
 }
 
 /** Whether the local monitor is present and connected to enough voters to get a lease. */
 function hearsEnough(state: State, localMonitor: MonitorId): boolean {
-  const peer = state.peers.get(localMonitor);
-  if (peer === undefined || !isPresent(state, localMonitor)) return localMonitor === state.config.self;
-  const heard = peer.heartbeat?.echoes.filter(({ heldMs }) => heldMs < livenessMs(state, peer)) ?? [];
-  return isEnough(state, (voter) => voter === localMonitor || heard.some(({ monitor }) => monitor === voter));
-}
-
-/** A report may be stale once a probe has gone unanswered. */
-export function hasFreshReport(state: State, server: ServerId): boolean {
-  return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
+  if (localMonitor === state.config.self) return true;
+  const isConnected = (voter: MonitorId): boolean => voter === localMonitor || hears(state, localMonitor, voter);
+  return isPresent(state, localMonitor) && isEnough(state, isConnected);
 }
 
 /**

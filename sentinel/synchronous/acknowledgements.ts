@@ -1,16 +1,15 @@
 // Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
 // than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
 
-import { healthOf } from '../state/servers.js';
-import { startTimer } from '../state/timers.js';
-import { localMaster, serversOf } from '../kernel/index.js';
+import { isRuleOn } from '../model/config.js';
 import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { lagBehind } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
-import { isRuleOn } from '../model/switchable-rules.js';
+import { localMaster, serversOf } from '../kernel/index.js';
 import type { Amendments } from '../state/leadership.js';
-import type { State } from '../state/state.js';
+import { healthOf, type State } from '../state/state.js';
+import { startTimer } from '../state/timers.js';
 
 /**
  * The numbers in force: those of the group state or, before there is one, the configured number. A running master must

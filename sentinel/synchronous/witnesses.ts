@@ -1,10 +1,12 @@
 // Ensures that a failover under synchronous replication loses no acknowledged write. README.md has the proof.
 
-import { masterHealth } from '../state/servers.js';
-import { isLocalServer, serversOf, masterFence } from '../kernel/index.js';
+import { isRuleOn } from '../model/config.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { isUnderway, type State } from '../state/state.js';
+import { sharedLineage } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
+import { isLocalServer, masterFence, serversOf } from '../kernel/index.js';
+import { healthOf, isUnderway, masterHealth, type State } from '../state/state.js';
+import { hasFreshReport, peerHighWaterMarks } from '../detection/verdict.js';
 import { acknowledgementsOf } from './acknowledgements.js';
 
 /**
@@ -64,4 +66,23 @@ export function isLossAccepted({ requests }: State): boolean {
   return [...requests.values()]
     .filter(isUnderway)
     .some(({ change }) => change.kind === 'failover' && change.acceptLossBytes > 0);
+}
+
+/**
+ * Whether an unfinished failover may return to the old master. A successor acknowledges writes before the end of its
+ * failover is on disk, so witnesses must show that they have received none from it. An empty server is not awaited.
+ */
+export function mayRollBack(state: State): boolean {
+  const { groupState, highWaterMark } = state.record;
+  if (groupState?.phase !== 'promoting') return true;
+  const former = masterHealth(state)?.report?.position ?? highWaterMark ?? peerHighWaterMarks(state)[0];
+  const isWitness = (report: ServerReport | null): boolean => {
+    const position = report?.position ?? null;
+    return former !== undefined && position !== null && sharedLineage(former, position) === position.lineage;
+  };
+  const reports = serversOf(state)
+    .filter((server) => server !== groupState.master)
+    .map((server) => (hasFreshReport(state, server) ? healthOf(state, server).report : null));
+  if (reports.filter(isWitness).length >= neededWitnesses(state)) return true;
+  return reports.every((report) => isWitness(report) || report?.hasData === false);
 }

@@ -1,17 +1,16 @@
 // Builds a watched group's snapshot, in the same form as a led group's.
 
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { View } from '../model/message.js';
+import { majorityOf } from '../model/quorum.js';
 import type { ServerHealth } from '../state/health.js';
 import type { SeenView } from '../detection/verdict.js';
 import type { WriteStop } from '../fencing/write-stop.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { View } from '../model/message.js';
-import { lagBehind } from '../model/position.js';
-import { majorityOf } from '../model/quorum.js';
 import { concernNotes, faultNote, type Note } from '../show/notes.js';
-import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/snapshot.js';
+import { probedSnapshot, type GroupSnapshot, type MonitorSnapshot, type ServerSnapshot } from '../show/snapshot.js';
 import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
-import { claimants, isAgreedDown, isReached } from './merge.js';
-import { freshObservations, heardAtMs, type HeardObservation, type Watch } from './watch-state.js';
+import { claimants, freshObservations, heardAtMs, isAgreedDown, isReached } from './watch-state.js';
+import type { HeardObservation, Watch } from './watch-state.js';
 
 export function watchSnapshot(known: Watch): GroupSnapshot {
   const watch: SeenWatch = { ...known, observations: freshObservations(known) };
@@ -77,29 +76,17 @@ function viewsOf(watch: SeenWatch, server: ServerId): readonly SeenView[] {
 }
 
 function serverSnapshot(watch: SeenWatch, health: ServerHealth): ServerSnapshot {
-  const { server, report } = health;
-  const views = viewsOf(watch, server);
-  const master = watch.master?.server ?? null;
-  const position = report?.position ?? null;
-  const isActive = watch.config.isActiveActive === true;
-  const isArbitrator = watch.config.dynamicQuorum?.arbitrators.includes(server) === true;
-  const reference = master === null ? null : (watch.serverHealth.get(master)?.report?.position ?? null);
+  const [{ server }, { config, serverHealth, now }] = [health, watch];
+  const [views, master] = [viewsOf(watch, server), watch.master?.server ?? null];
+  const isActive = config.isActiveActive === true;
+  const isArbitrator = config.dynamicQuorum?.arbitrators.includes(server) === true;
   return {
-    server,
+    ...probedSnapshot(health, (master && serverHealth.get(master)) ?? null, now),
     role: (isActive && !isArbitrator) || server === master ? 'master' : master === null ? null : 'replica',
     status: statusOf(watch, server, views),
     localMonitor: null,
-    priority: report?.priority ?? null,
-    position,
-    lagBytes: server === master || position === null || reference === null ? null : lagBehind(reference, position),
-    isLinked: report?.upstream?.isLinked ?? false,
-    isSdown: health.isDown,
     isOdown: isAgreedDown(watch.observations, server),
-    sdownForMs: health.downSinceMs === null ? null : watch.now - health.downSinceMs,
-    answeredAgoMs: health.answeredAtMs === null ? null : watch.now - health.answeredAtMs,
-    instance: report?.instance ?? null,
-    ...(report?.details === undefined ? {} : { details: report.details }),
-    ...(isActive ? { sinceUnixMs: watch.changedUnixMs.get(server) } : {}),
+    ...(isActive && { sinceUnixMs: watch.changedUnixMs.get(server) }),
     views,
   };
 }
@@ -119,10 +106,8 @@ function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]
 }
 
 /** The status of a server that responds, by what it says of its role. */
-function roleStatus(
-  { master, serverHealth }: SeenWatch,
-  { server, role, follows, isSyncing, isLinked }: View,
-): PlainStatus {
+function roleStatus({ master, serverHealth }: SeenWatch, view: View): PlainStatus {
+  const { server, role, follows, isSyncing, isLinked } = view;
   if (server === master?.server) return role === 'master' ? 'ok' : 'notMaster';
   if (role === 'master') return 'claimsMaster';
   // A replica may know its master by another name than the configuration.
@@ -153,15 +138,10 @@ function writeStop(watch: SeenWatch): WriteStop | null {
 
 function monitorSnapshot(watch: SeenWatch, monitor: MonitorId): MonitorSnapshot {
   const atMs = heardAtMs(watch, monitor);
-  return {
-    monitor,
-    isSelf: monitor === watch.config.self,
-    isLive: watch.observations.some((heard) => heard.monitor === monitor),
-    heardAgoMs: atMs === null ? null : Math.max(0, watch.now - atMs),
-    promised: null,
-    votedFor: null,
-    muted: null,
-  };
+  const isLive = watch.observations.some((heard) => heard.monitor === monitor);
+  const heardAgoMs = atMs === null ? null : Math.max(0, watch.now - atMs);
+  const isSelf = monitor === watch.config.self;
+  return { monitor, isSelf, isLive, heardAgoMs, promised: null, votedFor: null, muted: null };
 }
 
 function notesOf(watch: SeenWatch): readonly Note[] {

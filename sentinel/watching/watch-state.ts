@@ -1,14 +1,15 @@
-// A monitor's state for a watched group.
+// A monitor's state for a watched group, and how the observations of all monitors determine the master and who is down.
 
-import { viewOf } from '../state/servers.js';
-import { Guard } from '../state/master.js';
-import type { Clock } from '../state/timers.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { ElectedMaster, Observation } from '../model/message.js';
-import type { Liveness } from '../state/liveness.js';
+import type { ElectedMaster, Observation, View } from '../model/message.js';
+import { majorityOf } from '../model/quorum.js';
 import type { ServerHealth } from '../state/health.js';
+import type { Liveness } from '../state/liveness.js';
+import { Guard } from '../state/master.js';
+import { viewOf } from '../state/state.js';
+import type { Clock } from '../state/timers.js';
 
 /** Times are monotonic ms. */
 export interface Watch extends Clock {
@@ -79,4 +80,63 @@ export function heardAtMs({ peers, liveness }: Watch, monitor: MonitorId): numbe
 
 function isFresh(watch: Watch, monitor: MonitorId, { isLinked }: WatchingPeer): boolean {
   return isLinked && watch.now - (heardAtMs(watch, monitor) ?? Number.NEGATIVE_INFINITY) <= FRESH_MS;
+}
+
+/** The servers that at least one monitor sees as master. */
+export function claimants(observations: readonly Observation[]): readonly ServerId[] {
+  const claims = observations.flatMap(({ views }) => views.filter(isClaim).map(({ server }) => server));
+  return [...new Set(claims)].toSorted();
+}
+
+/** Whether a majority considers the server down. */
+export function isAgreedDown(observations: readonly Observation[], server: ServerId): boolean {
+  return isAgreed(observations, server, ({ isDown }) => isDown);
+}
+
+/**
+ * The server that a majority of the monitors sees as master. If there is none, the last known master stays. If there
+ * are several, it is the one that was elected last. `last`: the master that this monitor found before.
+ */
+export function electedMaster(
+  observations: readonly Observation[],
+  last: ElectedMaster | null,
+  nowUnixMs: number,
+): ElectedMaster | null {
+  const agreed = claimants(observations).filter((server) => isAgreed(observations, server, isClaim));
+  const known = observations.flatMap(({ master }) => master ?? []).toSorted(latestFirst);
+  const [latest = null] = known;
+  const [server] = agreed;
+  if (server === undefined) return latest;
+  // A monitor that was partitioned may still report an earlier election of the same server.
+  const found = known.find((each) => agreed.includes(each.server) && each.version >= (last?.version ?? 0));
+  return found ?? { server, version: (latest?.version ?? 0) + 1, sinceUnixMs: nowUnixMs };
+}
+
+function isAgreed(observations: readonly Observation[], server: ServerId, isSo: (view: View) => boolean): boolean {
+  const { agreeing, quorum } = agreementOn(observations, server, isSo);
+  return agreeing >= quorum;
+}
+
+/**
+ * How many monitors share a view, and how many must. A monitor that reaches no server is partitioned itself, so it counts
+ * only if all others are, too.
+ */
+export function agreementOn(observations: readonly Observation[], server: ServerId, isSo: (view: View) => boolean) {
+  const seeing = observations.filter(({ views }) => views.some(isReached));
+  const counted = seeing.length === 0 ? observations : seeing;
+  const agreeing = counted.filter(({ views }) => views.some((view) => view.server === server && isSo(view)));
+  return { agreeing: agreeing.length, quorum: majorityOf(counted.length) };
+}
+
+function isClaim(view: View): boolean {
+  return isReached(view) && view.role === 'master';
+}
+
+/** Whether the monitor gets responses from the server, and understands them. */
+export function isReached({ evidence, fault, role }: View): boolean {
+  return evidence === null && fault === null && role !== null;
+}
+
+function latestFirst(a: ElectedMaster, b: ElectedMaster): number {
+  return b.version - a.version || a.sinceUnixMs - b.sinceUnixMs || (a.server < b.server ? -1 : 1);
 }

@@ -1,19 +1,26 @@
 // The state machine for watched groups. It probes servers and reports what it sees, but never changes a server.
 
-import { unixMs } from '../state/state.js';
-import { ServerHealth } from '../state/health.js';
-import { startTimer, isDue } from '../state/timers.js';
 import { periodsOf, type CoreConfig } from '../model/config.js';
 import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
-import { forgetSilence, evaluateHealth, onProbed, healthEvent } from '../detection/detector.js';
+import { ServerHealth } from '../state/health.js';
 import type { Liveness } from '../state/liveness.js';
-import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
-import { freshObservations, heardAtMs, ownObservation, type Watch, type WatchEffect } from './watch-state.js';
+import { unixMs } from '../state/state.js';
+import { isDue, startTimer } from '../state/timers.js';
+import { evaluateHealth, forgetSilence, healthEvent, onProbed } from '../detection/detector.js';
 import { concernsIn } from '../show/notes.js';
+import {
+  agreementOn,
+  electedMaster,
+  freshObservations,
+  heardAtMs,
+  isAgreedDown,
+  ownObservation,
+} from './watch-state.js';
+import type { Watch, WatchEffect } from './watch-state.js';
 
 export function createWatch(config: CoreConfig, now: number, liveness: Liveness): Watch {
   const others = config.voters.filter((voter) => voter !== config.self);
@@ -138,22 +145,11 @@ function onMessage(watch: Watch, from: MonitorId, message: Message): void {
 function evaluateServer(watch: Watch, health: ServerHealth): void {
   const wasDown = health.isDown;
   const isLocalMonitor = hostOf(health.server) === hostOf(watch.config.self);
-  evaluateHealth(health, { ...HEALTH_CONTEXT, isLocalMonitor }, watch);
+  evaluateHealth(health, { isLocalMonitor }, watch);
   if (health.isDown === wasDown) return;
   watch.changedUnixMs.set(health.server, unixMs(watch));
   emitEvent(watch, healthEvent(health));
 }
-
-/** Such a group has no group state, lease or fence, so only the response of the server counts. */
-const HEALTH_CONTEXT = {
-  provenGoneAtMs: null,
-  isMaster: false,
-  lease: 'none',
-  usualMs: 0,
-  firstLeaseMs: 0,
-  orphanedSinceMs: null,
-  hasLostData: false,
-} as const;
 
 function findMaster(watch: Watch): void {
   const observations = freshObservations(watch);
@@ -165,7 +161,7 @@ function findMaster(watch: Watch): void {
   if (former !== null && former !== server) {
     emitEvent(watch, { kind: 'masterChanged', former, master: server });
   } else if (isDown !== watch.isMasterDown) {
-    const down = { kind: 'masterDown', server, ...agreementOnDown(observations, server) } as const;
+    const down = { kind: 'masterDown', server, ...agreementOn(observations, server, (view) => view.isDown) } as const;
     emitEvent(watch, isDown ? down : { kind: 'masterUp', server });
   }
   watch.isMasterDown = isDown;

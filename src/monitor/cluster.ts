@@ -3,7 +3,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import {
-  clusterConfig,
   foundingLevel,
   votersOf,
   type Change,
@@ -13,6 +12,7 @@ import {
   type MonitorId,
   type Outcome,
 } from '../../sentinel/index.js';
+import { clusterConfig } from '../config/cluster/core-config.js';
 import { DEFAULT_POLICY, type AccessPolicy } from '../config/cluster/access.js';
 import {
   decodeRevision,

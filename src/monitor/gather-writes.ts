@@ -1,7 +1,14 @@
 // Catches a successor up before it is promoted: with a replica that is ahead, or under synchronous replication with
 // enough witnesses.
 
-import { forkOf, type Position, type ServerId, type ServerReport } from '../../sentinel/index.js';
+import {
+  completed,
+  forkOf,
+  type ActionResult,
+  type Position,
+  type ServerId,
+  type ServerReport,
+} from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import { createMutex } from '../platform/mutex.js';
 import { pause, type Timers } from '../platform/timers.js';
@@ -142,4 +149,14 @@ function isLeftBehind(other: Position, replica: Position, highWaterMark: Positio
 async function reportOf(server: EngineServer, timeoutMs: number): Promise<ServerReport | null> {
   const result = await server.probe(timeoutMs);
   return result.kind === 'answered' ? result : null;
+}
+
+/**
+ * The result of a promotion, with the ancestry of `fetched`: the position of the server whose writes the successor
+ * fetched, or null if it fetched none. Such a successor has changed its lineage twice, and only its source knows where
+ * the old master's lineage ends.
+ */
+export function withFetchedAncestry(result: ActionResult, fetched: Position | null): ActionResult {
+  if (!result.isDone || result.position === null || fetched === null) return result;
+  return { ...result, position: completed(result.position, fetched) };
 }

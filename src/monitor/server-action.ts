@@ -1,11 +1,11 @@
 // Executes the core's server actions through the engine, the fencer and lost and found.
 
-import { withFetchedAncestry, type Action, type ActionResult, type Effect } from '../../sentinel/index.js';
+import type { Action, ActionResult, Effect } from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { fetchWrites, gatherWrites, type Gathering } from './gather-writes.js';
+import { fetchWrites, gatherWrites, withFetchedAncestry, type Gathering } from './gather-writes.js';
 
 export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { expect } from 'chai';
+import { RULES } from '../../tools/simulator/model/rules.js';
 import { ROOT } from '../../tools/root.js';
 import { inlineCode } from '../kit/source/markdown.js';
 import { findCycle, importsOf, targetsOf } from '../kit/source/source-imports.js';
@@ -84,6 +85,13 @@ describe('the borders', () => {
       importsOf(file).filter((specifier) => /\/kernel\/(?!index\.js$)/.test(specifier)),
     );
     expect(side).to.deep.equal([]);
+  });
+
+  it('let the core ask only for rules that the simulator can disable', () => {
+    const asked = CORE.flatMap(({ text }) =>
+      [...text.matchAll(/isRuleOn\([\w.]+, '([\w-]+)'\)/g)].map(([, rule]) => rule),
+    );
+    expect([...new Set(asked), 'persist-before-send']).to.have.members(Object.keys(RULES));
   });
 
   it('keep tests and tools out of the product', () => {

@@ -233,8 +233,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a local monitor fences its own master before it campaigns to replace it',
     'fencing/guard.ts',
-    'state.record.groupState?.master || isOutOfServiceHere(state);',
-    'state.record.groupState?.master || state.now >= 0;',
+    "return state.fence.state === 'fenced' && isVirtualAddressFree(state);",
+    'return state.now >= 0;',
   ),
   mutant('the guard detects that its server was restarted', 'fencing/guard.ts', '  noteProcess(state, server);\n', ''),
   mutant(
@@ -371,7 +371,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a master that comes back without its data is not the master',
-    'data/lost-data.ts',
+    'data/high-water-mark.ts',
     'if (lacksData(state, report)) return true;',
     'if (lacksData(state, report)) return false;',
   ),
@@ -384,8 +384,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a server that is missing too much is not promoted',
     'successor/selection.ts',
-    'missingBytes(report, rules.highWaterMark) > rules.maxLagBytes',
-    'missingBytes(report, rules.highWaterMark) < 0',
+    'missing > allowedBytes',
+    'missing < 0',
   ),
   mutant(
     'the server with the most data is promoted',
@@ -443,7 +443,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a restore saves and loads only after a quorum has seen the master fenced',
-    'data/lost-data.ts',
+    'data/high-water-mark.ts',
     "report?.role !== 'master' || report.isFenced === true",
     'report !== undefined',
   ),

@@ -38,7 +38,8 @@ import type { ModelServer } from './model/model-server.js';
 import type { Scenario } from './scenario/scenario.js';
 import { UNIVERSAL } from './scenario/upgrades.js';
 import { drawGate } from './scenario/variants.js';
-import type { BreakableRule, Observer, Cluster } from './model/cluster.js';
+import type { Observer, Cluster } from './model/cluster.js';
+import type { BreakableRule } from './model/rules.js';
 import { Violation } from './model/violation.js';
 import { World } from './world/world.js';
 

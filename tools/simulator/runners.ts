@@ -2,7 +2,7 @@
 
 import { runSeed, type SeedResult } from './run-seed.js';
 import { drawScenario, type ScenarioOptions } from './scenario/scenario.js';
-import type { BreakableRule } from './model/cluster.js';
+import type { BreakableRule } from './model/rules.js';
 
 export interface Runner {
   run(batch: SeedBatch): Promise<readonly SeedResult[]>;

@@ -3,7 +3,7 @@
 import type { Runner } from './runners.js';
 import { runSeed, type SeedResult } from './run-seed.js';
 import { drawScenario, type ScenarioOptions } from './scenario/scenario.js';
-import type { BreakableRule } from './model/cluster.js';
+import type { BreakableRule } from './model/rules.js';
 import { addExcused, type Excused } from './model/excuses.js';
 import { traceMessages } from './world/trace.js';
 

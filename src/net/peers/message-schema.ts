@@ -220,7 +220,6 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
   leased: z.object({ kind: z.literal('leased'), seq: count, withdrawals: z.optional(count) }),
   release: z.object({ kind: z.literal('release'), seq: count }),
   invite: z.object({ kind: z.literal('invite'), monitor }),
-  probeRequest: z.object({ kind: z.literal('probeRequest'), server }),
   voteRequest: z.object({
     kind: z.literal('voteRequest'),
     epoch,
@@ -238,7 +237,7 @@ export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<E
     groupState: z.nullable(groupState),
     highWaterMark: z.nullable(position),
   }),
-  write: z.object({ kind: z.literal('write'), epoch, groupState }),
+  write: z.object({ kind: z.literal('write'), groupState }),
   written: z.object({
     kind: z.literal('written'),
     epoch,

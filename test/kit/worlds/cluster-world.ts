@@ -1,14 +1,8 @@
 // A world that runs the core instance of the cluster configuration, and checks every revision that any monitor applies.
 
 import { expect } from 'chai';
-import {
-  clusterConfig,
-  monitorId,
-  type Change,
-  type Effect,
-  type Outcome,
-  type Value,
-} from '../../../sentinel/index.js';
+import { monitorId, type Change, type Effect, type Outcome, type Value } from '../../../sentinel/index.js';
+import { clusterConfig } from '../../../src/config/cluster/core-config.js';
 import { World, type WorldOptions } from '../../../tools/simulator/world/world.js';
 import { CORE_CHECKERS } from './random-faults.js';
 

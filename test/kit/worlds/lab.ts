@@ -9,11 +9,10 @@ import type { Effect } from '../../../sentinel/model/effect.js';
 import { epoch, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
 import type { Heartbeat, Load, Message, View, Vote } from '../../../sentinel/model/message.js';
-import type { DurableRecord } from '../../../sentinel/model/record.js';
 import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
 import type { State } from '../../../sentinel/state/state.js';
-import type { GroupState } from '../../../sentinel/model/group-state.js';
+import type { DurableRecord, GroupState } from '../../../sentinel/model/group-state.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { statusText } from '../../../src/texts/status-text.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
@@ -236,7 +235,7 @@ export class Lab {
 
   /** Monitor `n`, as the leader of its epoch, asks this one to store a group state. */
   hearWrite(n: number, groupState: GroupState): this {
-    return this.hear(n, { kind: 'write', epoch: groupState.epoch, groupState });
+    return this.hear(n, { kind: 'write', groupState });
   }
 
   /** Monitor `n` sends a group state without a write. */

@@ -5,7 +5,7 @@ import { runExhaustively } from '../../../tools/simulator/exhaustive/plans.js';
 import type { FaultBudget } from '../../../tools/simulator/exhaustive/small-world.js';
 import { isWritable } from '../../../tools/simulator/exhaustive/small-server.js';
 import { transitionsOf } from '../../../tools/simulator/exhaustive/transitions.js';
-import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import type { BreakableRule } from '../../../tools/simulator/model/rules.js';
 import { S } from '../../kit/worlds/lab.js';
 
 describe('a run through all interleavings', () => {

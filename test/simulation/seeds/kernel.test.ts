@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import type { Rule } from '../../../sentinel/index.js';
 import { runKernel } from '../../../tools/simulator/kernel/kernel-world.js';
+import type { BreakableRule } from '../../../tools/simulator/model/rules.js';
 
 /** Find another with: npm run simulate -- --kernel --seeds 2000 --stop --without RULE */
-const REVEALING_SEEDS: readonly (readonly [Rule, number])[] = [
+const REVEALING_SEEDS: readonly (readonly [BreakableRule, number])[] = [
   ['lease-promise', 2],
   ['wait-after-restart', 22],
   ['margin', 170],

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { runSeed } from '../../../tools/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../tools/simulator/scenario/scenario.js';
-import type { BreakableRule } from '../../../tools/simulator/model/cluster.js';
+import type { BreakableRule } from '../../../tools/simulator/model/rules.js';
 import { Violation } from '../../../tools/simulator/model/violation.js';
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 import { SCRIPTS } from './sabotage-scripts.js';

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { EMPTY_RECORD } from '../../../sentinel/model/group-state.js';
 import {
   create,
   monitorId,
@@ -11,7 +12,6 @@ import {
   type Message,
   type State,
 } from '../../../sentinel/index.js';
-import { EMPTY_RECORD } from '../../../sentinel/model/record.js';
 import { parseInfo } from '../../../src/engines/redis/connection/info.js';
 import { reportOf } from '../../../src/engines/redis/session/report.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
@@ -99,7 +99,7 @@ describe('values that the core receives from outside', () => {
   it('can be saved and read back, whatever a peer sends in one field of a group state', () => {
     let kept = 0;
     for (const message of [
-      { kind: 'write', epoch: 3, groupState: GROUP_STATE },
+      { kind: 'write', groupState: GROUP_STATE },
       { kind: 'groupState', groupState: GROUP_STATE },
       { kind: 'voteRequest', epoch: 4, purpose: 'failover', groupState: GROUP_STATE },
     ]) {

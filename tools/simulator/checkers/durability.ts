@@ -57,7 +57,6 @@ export function unpersistedPromise(message: Message, { to, disk, lengthMs }: Sen
     case 'write':
     case 'groupState':
     case 'invite':
-    case 'probeRequest':
     case 'release':
     case 'actionRequest':
     case 'actionResult':

@@ -47,7 +47,7 @@ export function watchPromises(cluster: Cluster): Observer {
       requests.note(monitor, from, message, cluster.scheduler.now);
       if (message.kind === 'release' && promises.get(monitor)?.[0]?.localMonitor === from) promises.delete(monitor);
       if (message.kind === 'write' && active(monitor).every((each) => allows(each, message.groupState)))
-        allowed.add(`${monitor} ${message.epoch}/${message.groupState.version}`);
+        allowed.add(`${monitor} ${message.groupState.epoch}/${message.groupState.version}`);
     },
     onEffect: (host, effect) => {
       if (effect.kind !== 'send') return;
@@ -96,8 +96,9 @@ export function watchStaleEpochs(cluster: Cluster): Observer {
     onStart: ({ monitor }) => void renewed.delete(monitor),
     onDelivered: ({ monitor, disk }, from, message) => {
       requests.note(monitor, from, message, cluster.scheduler.now);
-      const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
-      if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
+      if (message.kind !== 'voteRequest' && message.kind !== 'write') return;
+      const { epoch } = message.kind === 'write' ? message.groupState : message;
+      if (epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
     },
     onEffect: ({ monitor, disk }, effect) => {
       if (effect.kind !== 'send') return;
@@ -151,6 +152,6 @@ function isGrant(message: Message): message is Reply {
 
 /** A key that a request and its response share. */
 function requestName(message: Reply | Extract<Message, { kind: 'voteRequest' | 'write' }>): string {
-  if (message.kind === 'write') return `group state ${message.epoch}/${message.groupState.version}`;
+  if (message.kind === 'write') return `group state ${message.groupState.epoch}/${message.groupState.version}`;
   return message.kind === 'written' ? `group state ${message.epoch}/${message.version}` : `vote ${message.epoch}`;
 }

@@ -8,11 +8,11 @@ import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
 import { AppError, EXIT } from '../../../src/platform/errors.js';
 import { usableProcessors } from '../../processors.js';
-import type { BreakableRule } from '../model/cluster.js';
+import type { BreakableRule } from '../model/rules.js';
 import { FENCES } from '../scenario/variants.js';
 import { shorten } from '../world/trace.js';
 import { runExhaustively, type PlanResult } from '../exhaustive/plans.js';
-import { RULES, isRule } from './rules.js';
+import { RULES, isRule } from '../model/rules.js';
 
 const EXHAUSTIVE_TIMEOUT_MS = 600_000;
 

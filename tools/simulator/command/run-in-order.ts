@@ -34,7 +34,7 @@ export async function runWhole(io: Io, simulation: Simulation): Promise<number> 
 
 /** Prints the report and returns the exit code. */
 export function runKernelAlone(io: Io, simulation: Simulation): Promise<number> {
-  const rules = new Set([...simulation.rules].filter((rule) => rule !== 'persist-before-send'));
+  const rules = simulation.rules;
   return runInOrder(io, simulation, {
     option: '--kernel',
     counts: ['handovers'],

@@ -13,7 +13,7 @@ import {
   type ServerId,
   type GroupState,
 } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../model/cluster.js';
+import type { BreakableRule } from '../model/rules.js';
 import { cutOffFirstHost, feed, passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
@@ -51,8 +51,7 @@ export function beginSmallWorld(
   const hosts = hasFixedMaster ? HOSTS.slice(0, 2) : HOSTS;
   const [servers, voters] = [hosts.map(serverOf), hosts.map(monitorOf)];
   const groupState = { ...GROUP_STATE, order: servers, voters, ...(hasFixedMaster && { soleVoter: monitorOf(5) }) };
-  const sabotage = new Set([...rules].filter((rule) => rule !== 'persist-before-send'));
-  const settings = { servers, voters, quorum: null, downAfterMs: 500, lease: LEASE, hasFixedMaster, sabotage };
+  const settings = { servers, voters, quorum: null, downAfterMs: 500, lease: LEASE, hasFixedMaster, sabotage: rules };
   const world: SmallWorld = {
     now: 0,
     monitors: new Map(voters.map((id) => [id, newMonitor(id, { ...RECORD, groupState })])),

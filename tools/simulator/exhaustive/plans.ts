@@ -1,6 +1,6 @@
 // The small worlds that `--exhaustive` explores, and how they share the budget.
 
-import type { BreakableRule } from '../model/cluster.js';
+import type { BreakableRule } from '../model/rules.js';
 import { beginSmallWorld, type Opening } from './initial-world.js';
 import { explore, type Exploration } from './explore.js';
 import type { FaultBudget } from './small-world.js';

@@ -10,7 +10,7 @@ import type {
   ServerId,
   State,
 } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../model/cluster.js';
+import type { BreakableRule } from '../model/rules.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';
 

@@ -8,7 +8,6 @@ import {
   type GroupState,
   type Message,
   type MonitorId,
-  type Rule,
 } from '../../../sentinel/index.js';
 import { isCommitted, isMember, kernel } from '../../../sentinel/kernel/index.js';
 import { SeededRandom } from '../model/seeded-random.js';
@@ -16,6 +15,7 @@ import { Violation } from '../model/violation.js';
 import { isNewer } from '../model/voters.js';
 import { KernelHost, type Surroundings } from './host.js';
 import { drawHabits, receive, type Habits, type Turn } from './random-policy.js';
+import type { BreakableRule } from '../model/rules.js';
 
 export interface KernelRun {
   /** How often a server accepted writes after another one had. */
@@ -29,7 +29,7 @@ const STEPS = 20_000;
 const HOSTS = 5;
 
 /** `rules` are switched off, to test the checks. */
-export function runKernel(seed: number, rules: ReadonlySet<Rule>, isTraced = false): KernelRun {
+export function runKernel(seed: number, rules: ReadonlySet<BreakableRule>, isTraced = false): KernelRun {
   const trace: string[] = [];
   const world = new KernelWorld(new SeededRandom(seed), rules);
   try {
@@ -60,7 +60,7 @@ class KernelWorld implements Surroundings {
   handovers = 0;
   readonly monitors = Array.from({ length: HOSTS }, (_, n) => monitorId(`10.0.0.${n + 1}:26379`));
   readonly #random: SeededRandom;
-  readonly #rules: ReadonlySet<Rule>;
+  readonly #rules: ReadonlySet<BreakableRule>;
   readonly #hosts: readonly KernelHost[];
   readonly #founders: readonly KernelHost[];
   readonly #habits: Habits;
@@ -89,7 +89,7 @@ class KernelWorld implements Surroundings {
   #writer: KernelHost | null = null;
   #eager: KernelHost | null = null;
 
-  constructor(random: SeededRandom, rules: ReadonlySet<Rule>) {
+  constructor(random: SeededRandom, rules: ReadonlySet<BreakableRule>) {
     [this.#random, this.#rules] = [random, rules];
     this.#hosts = this.monitors.map((id, n) => {
       const rate = random.pick([0.955, 1, 1.045]);

@@ -157,7 +157,7 @@ function campaign(turn: Turn): void {
 
 function repeatWrite(turn: Turn): void {
   const groupState = turn.view.written?.groupState;
-  if (groupState !== undefined) sendAll(turn, { kind: 'write', epoch: groupState.epoch, groupState });
+  if (groupState !== undefined) sendAll(turn, { kind: 'write', groupState });
 }
 
 function writeAnything(turn: Turn): void {

@@ -1,6 +1,7 @@
 // The interface of a world as its parts and checkers see it, and the hooks through which checkers observe it.
 
-import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, Rule, ServerId } from '../../../sentinel/index.js';
+import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, ServerId } from '../../../sentinel/index.js';
+import type { BreakableRule } from './rules.js';
 import type { Timeline } from './scheduler.js';
 import type { SeededRandom } from './seeded-random.js';
 import type { Excuse } from './excuses.js';
@@ -11,14 +12,9 @@ import type { Network } from './network.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 
 /**
- * A safety rule that can be disabled to prove that a checker notices: a rule of the core, or the one of its pipeline.
- */
-export type BreakableRule = Rule | 'persist-before-send';
-
-/**
  * What stops a master at the end of its lease, whatever its monitor does. `filter`: the packet filter, which also closes
  * the port of every server that starts. `guard`: the guard process, beside servers that start fenced. `bypassed`:
- * nothing, as for clients on a Unix socket.
+ * nothing, as after a flush of the firewall rules.
  */
 export type Watchdog = 'filter' | 'guard' | 'bypassed';
 

@@ -415,7 +415,7 @@ function sendImpossibleEpoch(world: World, { n, m, epoch: value }: Extract<Fault
   const message: Message =
     groupState === null || value % 2 === 0
       ? { kind: 'voteRequest', epoch, purpose: 'failover', groupState: null }
-      : { kind: 'write', epoch, groupState: { ...groupState, epoch, version: groupState.version + 1 } };
+      : { kind: 'write', groupState: { ...groupState, epoch, version: groupState.version + 1 } };
   world.feed(n, { kind: 'received', from: world.monitor(m), message });
 }
 

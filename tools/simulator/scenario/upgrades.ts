@@ -1,7 +1,8 @@
 // Turns a scenario into a rolling upgrade. Its monitors run the instance that stores the cluster configuration. Between
 // the faults, operators install older and newer builds, and ask for any feature level.
 
-import { clusterConfig, monitorId, type Levels } from '../../../sentinel/index.js';
+import { monitorId, type Levels } from '../../../sentinel/index.js';
+import { clusterConfig } from '../../../src/config/cluster/core-config.js';
 import { SeededRandom } from '../model/seeded-random.js';
 import type { Fault } from './faults.js';
 import { hostsOf, type PlannedFault } from './random-faults.js';

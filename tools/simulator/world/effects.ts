@@ -4,7 +4,6 @@ import {
   actionTimeoutMs,
   minReplicas,
   waivedReplicas,
-  withFetchedAncestry,
   type ActionResult,
   type Requester,
   type Effect,
@@ -14,6 +13,7 @@ import {
   type Message,
   type MonitorId,
 } from '../../../sentinel/index.js';
+import { withFetchedAncestry } from '../../../src/monitor/gather-writes.js';
 import { worldTime, type Host } from '../model/host.js';
 import { commonOffset } from '../model/lineage.js';
 import { perform, SUPERSEDED, type ModelAction, type ModelServer } from '../model/model-server.js';

@@ -61,9 +61,9 @@ function describe(message: Message): string | null {
         ? `votes in epoch ${message.epoch}`
         : `refuses epoch ${message.epoch}: ${voteRefusalText(message.refusal)}`;
     case 'write': {
-      const { version, phase, target, master } = message.groupState;
+      const { epoch, version, phase, target, master } = message.groupState;
       const server = target ?? master;
-      return `write ${message.epoch}/${version}: ${phase}${server === undefined ? '' : ` ${hostOf(server)}`}`;
+      return `write ${epoch}/${version}: ${phase}${server === undefined ? '' : ` ${hostOf(server)}`}`;
     }
     case 'written':
       return `${message.isStored ? 'stored' : 'did not store'} ${message.epoch}/${message.version}`;
@@ -81,7 +81,6 @@ function describe(message: Message): string | null {
     case 'heartbeat':
     case 'groupState':
     case 'invite':
-    case 'probeRequest':
     case 'leased':
     case 'request':
     case 'response':

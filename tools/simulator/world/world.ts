@@ -22,14 +22,8 @@ import { isListed, newestGroupState } from '../model/voters.js';
 import { Network } from '../model/network.js';
 import { replicate } from '../model/replication.js';
 import { Processes } from './processes.js';
-import {
-  combineObservers,
-  type BreakableRule,
-  type Observer,
-  type Observers,
-  type Cluster,
-  type Watchdog,
-} from '../model/cluster.js';
+import { combineObservers, type Observer, type Observers, type Cluster, type Watchdog } from '../model/cluster.js';
+import type { BreakableRule } from '../model/rules.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 
 export interface WorldOptions {
@@ -240,7 +234,7 @@ export class World implements Cluster {
     if (made !== undefined) return made;
     const config = smallGroup({
       ...this.#membersFor(self),
-      sabotage: coreRules(this.sabotage),
+      sabotage: this.sabotage,
       ...this.#options.settings,
       ...this.#options.settingsOf?.(this.#known(self).n),
     });
@@ -303,11 +297,6 @@ export class World implements Cluster {
 
 function numbers(count: number): readonly number[] {
   return Array.from({ length: count }, (_, index) => FIRST_HOST + index);
-}
-
-/** The core does not know the rule that belongs to the pipeline. */
-function coreRules(all: ReadonlySet<BreakableRule>): NonNullable<CoreConfig['sabotage']> {
-  return new Set([...all].filter((rule) => rule !== 'persist-before-send'));
 }
 
 /** Effects that touch only the monitor's own sockets. Crashes are never injected before these. */

@@ -155,7 +155,6 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: fc.constant('withdrawal'), group: name, withdrawals: count }),
   fc.record({ kind: fc.constant('groupState'), groupState }),
   fc.record({ kind: fc.constant('invite'), monitor: monitor }),
-  fc.record({ kind: fc.constant('probeRequest'), server }),
   fc.record({ kind: fc.constant('leased'), seq: count }),
   fc.record({ kind: fc.constant('release'), seq: count }),
   fc.record({
@@ -174,7 +173,7 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     groupState: orNull(groupState),
     highWaterMark: orNull(position),
   }),
-  fc.record({ kind: fc.constant('write'), epoch: anEpoch, groupState }),
+  fc.record({ kind: fc.constant('write'), groupState }),
   fc.record({
     kind: fc.constant('written'),
     epoch: anEpoch,
@@ -202,4 +201,4 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
 ) as fc.Arbitrary<Message>;
 
 /** The smallest message, for tests that need any message. */
-export const PROBE_REQUEST: Message = { kind: 'probeRequest', server: serverId('10.0.0.5:6379') };
+export const INVITE: Message = { kind: 'invite', monitor: monitorId('10.0.0.5:26379') };

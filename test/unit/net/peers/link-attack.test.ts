@@ -4,7 +4,7 @@ import { readAddress, type Address } from '../../../../src/platform/endpoint/hos
 import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { PROBE_REQUEST } from './arbitrary-message.js';
+import { INVITE } from './arbitrary-message.js';
 import { connectRawPeer, GREETING, linkUp, rawPeerOn, useListeners, useMonitors } from './link-bed.js';
 
 const SECRET = 'open sesame';
@@ -19,7 +19,7 @@ describe('peers/links under attack', () => {
       recorded.push(bytes);
       return bytes;
     });
-    dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
+    dialler.links.send(acceptor.id, 'g', INVITE);
     await waitFor('the message came', () => acceptor.received.length === 1);
     await dialler.close();
     await waitFor('unlinked', () => acceptor.events.length === 2);
@@ -58,14 +58,14 @@ describe('peers/links under attack', () => {
   const TAMPERING: readonly [string, (bytes: Buffer) => Buffer][] = [
     ['changed', (bytes) => Buffer.from(bytes.map((byte, place) => (place === IN_CIPHERTEXT ? byte ^ 1 : byte)))],
     ['repeated', (bytes) => Buffer.concat([bytes, bytes])],
-    ['sent without its tag', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', PROBE_REQUEST)])])],
+    ['sent without its tag', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', INVITE)])])],
   ];
   for (const [what, meddle] of TAMPERING) {
     it(`are closed when a frame is ${what} in transit`, async () => {
       let isTampering = false;
       const { dialler, acceptor } = await linkedThrough((bytes) => (isTampering ? meddle(bytes) : bytes));
       isTampering = true;
-      dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
+      dialler.links.send(acceptor.id, 'g', INVITE);
       await waitFor('dropped', () => acceptor.events.length >= 2);
       expect(acceptor.events[1]).to.contain('frame authentication failed');
       expect(acceptor.received).to.have.length(what === 'repeated' ? 1 : 0);

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import { hostOf, monitorId, serverId, type Message } from '../../../../sentinel/index.js';
+import { hostOf, monitorId, type Message } from '../../../../sentinel/index.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { PROBE_REQUEST } from './arbitrary-message.js';
+import { INVITE } from './arbitrary-message.js';
 import { connectRawPeer, GREETING, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
 const RAW_PEER = monitorId('127.0.66.1:1');
-const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', server: serverId(`s:${number}`) });
+const inviteFor = (number: number): Message => ({ kind: 'invite', monitor: monitorId(`s:${number}`) });
 
 describe('peers/links, tested by a program at the other end', () => {
   const startMonitor = useMonitors();
@@ -23,12 +23,10 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('send the messages of one turn as one frame', async () => {
     const { acceptor, rawPeer } = await linked();
-    for (let number = 0; number < 3; number += 1) acceptor.links.send(RAW_PEER, 'g', probeRequestFor(number));
+    for (let number = 0; number < 3; number += 1) acceptor.links.send(RAW_PEER, 'g', inviteFor(number));
     const frame = await rawPeer.next();
     expect(frame?.[0]).to.equal('FRAME');
-    expect(JSON.parse(frame?.[1] ?? '')).to.deep.equal(
-      [0, 1, 2].map((number) => ({ g: 'g', m: probeRequestFor(number) })),
-    );
+    expect(JSON.parse(frame?.[1] ?? '')).to.deep.equal([0, 1, 2].map((number) => ({ g: 'g', m: inviteFor(number) })));
   });
 
   it('use a second connection only when its handshake is complete', async () => {
@@ -48,11 +46,11 @@ describe('peers/links, tested by a program at the other end', () => {
   it('do not report a link as lost if the same process replaces it, and read both until the old one is closed', async () => {
     const { acceptor, rawPeer: first } = await linked();
     const second = await shakeHands(acceptor);
-    for (const rawPeer of [second, first]) rawPeer.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
+    for (const rawPeer of [second, first]) rawPeer.send('FRAME', JSON.stringify([{ g: 'g', m: INVITE }]));
     await waitFor('both were heard', () => acceptor.received.length === 2);
     first.socket.end();
     expect(await first.next()).to.equal(null);
-    second.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
+    second.send('FRAME', JSON.stringify([{ g: 'g', m: INVITE }]));
     await waitFor('the second goes on', () => acceptor.received.length === 3);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1', '+127.0.66.1:1']);
   });
@@ -101,7 +99,7 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('ignore a message that they do not understand, and keep the link', async () => {
     const { acceptor, rawPeer } = await linked();
-    const frame = [{ kind: 'dance' }, PROBE_REQUEST].map((m) => ({ g: 'g', m }));
+    const frame = [{ kind: 'dance' }, INVITE].map((m) => ({ g: 'g', m }));
     rawPeer.send('FRAME', JSON.stringify(frame));
     await waitFor('the good one came', () => acceptor.received.length === 1);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
@@ -111,7 +109,7 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('accept frames that are split at any byte', async () => {
     const { acceptor, rawPeer } = await linked();
-    const body = JSON.stringify([{ g: 'grüße', m: PROBE_REQUEST }]);
+    const body = JSON.stringify([{ g: 'grüße', m: INVITE }]);
     for (const byte of Buffer.from(`*2\r\n$5\r\nFRAME\r\n$${Buffer.byteLength(body)}\r\n${body}\r\n`)) {
       rawPeer.socket.write(Buffer.of(byte));
       await new Promise((resolve) => setImmediate(resolve));

@@ -5,7 +5,7 @@ import { createFrameSeal } from '../../../../src/net/peers/frame-seal.js';
 import { PeerLink, MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
 import { encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import type { Wire, WireListener } from '../../../../src/net/peers/handshake/wire.js';
-import { PROBE_REQUEST } from './arbitrary-message.js';
+import { INVITE } from './arbitrary-message.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
@@ -90,9 +90,9 @@ describe('peers/link', () => {
   it('ends when more than 4 MiB is queued, and sends nothing more', async () => {
     const { seen, state, link } = setUp();
     state.waitingBytes = 4 * 1_048_576 + 1;
-    link.send(encodeMessage('g', PROBE_REQUEST));
+    link.send(encodeMessage('g', INVITE));
     await turn();
-    link.send(encodeMessage('g', PROBE_REQUEST));
+    link.send(encodeMessage('g', INVITE));
     await turn();
     expect(seen.ends).to.deep.equal(['the peer is not reading']);
     expect(seen.limits).to.deep.equal(seen.ends);
@@ -101,7 +101,7 @@ describe('peers/link', () => {
 
   it('flushes queued messages when it is finished, and then calls no listener', () => {
     const { timers, seen, state, link } = setUp();
-    link.send(encodeMessage('g', PROBE_REQUEST));
+    link.send(encodeMessage('g', INVITE));
     link.finish();
     expect(seen.frames).to.have.length(1);
     expect(seen.isFinished).to.equal(true);

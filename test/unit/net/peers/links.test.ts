@@ -1,16 +1,16 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
-import { monitorId, serverId, type Message, type MonitorId } from '../../../../sentinel/index.js';
+import { monitorId, type Message, type MonitorId } from '../../../../sentinel/index.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
-import { PROBE_REQUEST } from './arbitrary-message.js';
+import { INVITE } from './arbitrary-message.js';
 import { introduce, linkUp, runIdOf, useMonitors, type BedOptions } from './link-bed.js';
 import { voteOf, E } from '../../../kit/worlds/lab.js';
 
 const DIALLER = '127.0.66.1';
 const ACCEPTOR = '127.0.66.2';
-const probeRequestFor = (number: number): Message => ({ kind: 'probeRequest', server: serverId(`s:${number + 1}`) });
+const inviteFor = (number: number): Message => ({ kind: 'invite', monitor: monitorId(`s:${number + 1}`) });
 
 describe('peers/links', () => {
   const start = useMonitors();
@@ -82,14 +82,14 @@ describe('peers/links', () => {
       it('carry the messages of many groups in both directions, in order', async () => {
         const { dialler, acceptor } = await linked({ secret }, { secret });
         for (let number = 0; number < 500; number += 1) {
-          dialler.links.send(acceptor.id, `g${number % 3}`, probeRequestFor(number));
-          acceptor.links.send(dialler.id, `g${number % 3}`, probeRequestFor(number));
+          dialler.links.send(acceptor.id, `g${number % 3}`, inviteFor(number));
+          acceptor.links.send(dialler.id, `g${number % 3}`, inviteFor(number));
           if (number % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
         }
         await waitFor('all arrived', () => dialler.received.length === 500 && acceptor.received.length === 500);
         const expected = Array.from({ length: 500 }, (_, number) => ({
           group: `g${number % 3}`,
-          message: probeRequestFor(number),
+          message: inviteFor(number),
         }));
         expect(acceptor.received).to.deep.equal(expected.map((one) => ({ from: dialler.id, ...one })));
         expect(dialler.received).to.deep.equal(expected.map((one) => ({ from: acceptor.id, ...one })));
@@ -110,7 +110,7 @@ describe('peers/links', () => {
     const { dialler, acceptor } = await linked();
     for (const attempt of [1, 2]) {
       await waitFor('a link', () => dialler.links.isLinked(acceptor.id));
-      dialler.links.send(acceptor.id, 'x'.repeat(MAX_FRAME_BYTES), PROBE_REQUEST);
+      dialler.links.send(acceptor.id, 'x'.repeat(MAX_FRAME_BYTES), INVITE);
       expect(dialler.events).to.have.length(2 * attempt);
     }
     const hint = 'please report this bug';
@@ -231,7 +231,7 @@ describe('peers/links', () => {
     const { dialler, acceptor } = await linked();
     const outsider = connect({ host: ACCEPTOR, port: Number(acceptor.id.split(':')[1]) });
     outsider.on('error', () => undefined);
-    dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
+    dialler.links.send(acceptor.id, 'g', INVITE);
     await dialler.links.close();
     await waitFor('the last message came', () => acceptor.received.length === 1);
     expect(dialler.events).to.deep.equal([`+${acceptor.id}`]);
@@ -243,7 +243,7 @@ describe('peers/links', () => {
     const { dialler, acceptor } = await linked();
     dialler.links.add(dialler.id);
     dialler.links.add(acceptor.id);
-    dialler.links.send(monitorId('10.9.9.9:1'), 'g', PROBE_REQUEST);
+    dialler.links.send(monitorId('10.9.9.9:1'), 'g', INVITE);
     expect(dialler.links.isLinked(dialler.id)).to.equal(false);
     expect(acceptor.accepted).to.have.length(1);
   });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { MESSAGE_SCHEMAS } from '../../../../src/net/peers/message-schema.js';
 import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
-import { aMessage, PROBE_REQUEST } from './arbitrary-message.js';
+import { aMessage, INVITE } from './arbitrary-message.js';
 import { heartbeatOf } from '../../../kit/worlds/lab.js';
 
 const entryOf = (message: unknown) => ({ g: 'g', m: message });
@@ -65,30 +65,30 @@ describe('peers/message-codec', () => {
   });
 
   it('ignores unknown fields', () => {
-    const result = decode([{ g: 'g', m: { ...PROBE_REQUEST, extra: 1 }, x: 2 }]);
+    const result = decode([{ g: 'g', m: { ...INVITE, extra: 1 }, x: 2 }]);
     expect(result).to.deep.equal({
       isValid: true,
-      entries: [{ isValid: true, omitted: null, group: 'g', message: PROBE_REQUEST }],
+      entries: [{ isValid: true, omitted: null, group: 'g', message: INVITE }],
     });
   });
 
   it('keeps the valid messages of a batch with an invalid one', () => {
-    const result = decode([entryOf(PROBE_REQUEST), entryOf({ kind: 'dance' }), { g: 'h', m: PROBE_REQUEST }]);
+    const result = decode([entryOf(INVITE), entryOf({ kind: 'dance' }), { g: 'h', m: INVITE }]);
     expect(result.isValid && result.entries.map((entry) => entry.isValid)).to.deep.equal([true, false, true]);
   });
 
   const WRONG: readonly [string, unknown, string][] = [
     ['no object', 5, 'not an object'],
-    ['no group', { m: PROBE_REQUEST }, 'group: expected a name'],
-    ['an empty group', { g: '', m: PROBE_REQUEST }, 'group: expected a name'],
-    ['a group of 257 characters', { g: 'x'.repeat(257), m: PROBE_REQUEST }, 'group: expected a name'],
+    ['no group', { m: INVITE }, 'group: expected a name'],
+    ['an empty group', { g: '', m: INVITE }, 'group: expected a name'],
+    ['a group of 257 characters', { g: 'x'.repeat(257), m: INVITE }, 'group: expected a name'],
     ['no message', { g: 'g' }, 'unknown kind of message'],
     ['a kind from the prototype', entryOf({ kind: 'toString' }), 'unknown kind of message'],
-    ['a server of 257 characters', entryOf({ ...PROBE_REQUEST, server: 'x'.repeat(257) }), 'probeRequest: server:'],
+    ['a monitor of 257 characters', entryOf({ ...INVITE, monitor: 'x'.repeat(257) }), 'invite: monitor:'],
     ['a fractional epoch', entryOf({ ...HEARTBEAT, promised: 1.5 }), 'heartbeat: promised:'],
     ['a negative epoch', entryOf({ ...HEARTBEAT, leads: -1 }), 'heartbeat: leads:'],
     ['an epoch above 2^53', entryOf({ ...HEARTBEAT, promised: 2 ** 53 }), 'heartbeat: promised:'],
-    ['a server that is not an address', entryOf({ ...PROBE_REQUEST, server: 'x y:7000' }), 'probeRequest: server:'],
+    ['a monitor that is not an address', entryOf({ ...INVITE, monitor: 'x y:7000' }), 'invite: monitor:'],
     ['a one-year lease', entryOf({ ...HEARTBEAT, lease: { lengthMs: 3e10 } }), 'heartbeat: lease.'],
     ['a missing field', entryOf({ ...HEARTBEAT, muted: undefined }), 'heartbeat: muted:'],
   ];

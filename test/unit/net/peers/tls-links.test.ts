@@ -4,7 +4,7 @@ import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
 import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { PROBE_REQUEST } from './arbitrary-message.js';
+import { INVITE } from './arbitrary-message.js';
 import { introduce, linkUp, useListeners, useMonitors } from './link-bed.js';
 
 const [DIALLER, ACCEPTOR, MIDDLE] = ['127.72.2.21', '127.72.2.23', '127.72.2.22'];
@@ -30,7 +30,7 @@ describe('peers/links inside TLS', () => {
     let bytes = '';
     await linkUp(dialler, acceptor);
     acceptor.accepted[0]?.prependListener('data', (chunk: Buffer) => (bytes += chunk.toString('latin1')));
-    dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
+    dialler.links.send(acceptor.id, 'g', INVITE);
     await waitFor('the message', () => acceptor.received.length === 1);
     expect(bytes).to.not.include('10.0.0.5');
   });

@@ -57,12 +57,6 @@ describe('a write of the group state', () => {
     });
   }
 
-  it('is ignored when its group state has another epoch than the message', () => {
-    const lab = new Lab();
-    lab.hear(7, { kind: 'write', epoch: E(5), groupState: groupStateOf({ epoch: E(9), version: 2 }) });
-    expect(lab.state.record).to.deep.equal(recordOf());
-  });
-
   it('of an impossible epoch is ignored', () => {
     const lab = new Lab();
     lab.hearWrite(7, groupStateOf({ epoch: E(5_000_000), version: 2 }));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { healthOf } from '../../../../sentinel/state/servers.js';
+import { healthOf } from '../../../../sentinel/state/state.js';
 import { waivedReplicas, type Effect, type ServerReport } from '../../../../sentinel/index.js';
 import { successors } from '../../../../sentinel/successor/successor.js';
 import { watchLastCopies } from '../../../../tools/simulator/checkers/last-copy.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { healthOf } from '../../../../sentinel/state/servers.js';
+import { healthOf } from '../../../../sentinel/state/state.js';
 import { tick } from '../../../../sentinel/core.js';
 import { watchdogCommand } from '../../../../sentinel/fencing/guard.js';
 import { holdsLease } from '../../../../sentinel/lease/lease.js';
@@ -93,14 +93,12 @@ describe('the guard of the local server', () => {
     expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
   });
 
-  it('gives a rival or replica of the first master the usual time to respond, but none of any later time', () => {
-    const askMsUnder = (version: number, role: 'master' | 'replica') => {
-      const record = { ...recordOf(), groupState: groupStateOf({ version }) };
-      const lab = new Lab({ self: 6, record }).meet().see(6, reportOf(role));
-      return lab.wanted('fence').map(({ askMs }) => askMs);
+  it('hurries the first fence only for the recorded master, on which a lease may depend', () => {
+    const askMsOf = (self: number, role: 'master' | 'replica') => {
+      const lab = new Lab({ self, record: { ...recordOf(), groupState: groupStateOf({ version: 2 }) } });
+      return lab.meet().see(self, reportOf(role)).pass(1010).wanted('fence')[0]?.askMs;
     };
-    for (const role of ['master', 'replica'] as const)
-      expect([askMsUnder(1, role), askMsUnder(2, role)], role).to.deep.equal([[1000], [90]]);
+    expect([askMsOf(6, 'master'), askMsOf(6, 'replica'), askMsOf(5, 'master')]).to.deep.equal([1000, 1000, 90]);
   });
 
   it('doubles the timeout for each further attempt to stop a hung server', () => {

@@ -15,7 +15,9 @@ describe('replicas of the master that are not members', () => {
       const lab = Lab.healthy({ self: 5, settings: { minHealthyReplicas } });
       lab.see(5, reportOf('master', { replicas: named.map(S), countedReplicas: counted.map(S) }));
       expect(requiredReplicas(lab.state)).to.equal(required);
-      const reported = notesOf(lab.state).flatMap((note) => (note.kind === 'unmanagedReplicas' ? note.replicas : []));
+      const reported = [...notesOf(lab.state)].flatMap((note) =>
+        note.kind === 'unmanagedReplicas' ? note.replicas : [],
+      );
       expect(reported).to.deep.equal(unmanaged.map(S));
     });
   }

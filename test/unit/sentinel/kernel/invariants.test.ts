@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import type { DurableRecord } from '../../../../sentinel/model/group-state.js';
 import { transition } from '../../../../sentinel/kernel/invariants.js';
 import type { Given, Kernel } from '../../../../sentinel/kernel/state.js';
 import { InvariantError } from '../../../../sentinel/model/invariant.js';
-import type { DurableRecord } from '../../../../sentinel/model/record.js';
 import { E, Lab, M, S, groupStateOf, heartbeatOf } from '../../../kit/worlds/lab.js';
 
 type Corruption = (kernel: Kernel) => unknown;

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import type { DurableRecord } from '../../../../sentinel/model/group-state.js';
 import { endWrite, isPromise, newPipeline, pushEffects } from '../../../../sentinel/kernel/index.js';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import type { Message } from '../../../../sentinel/model/message.js';
-import type { DurableRecord } from '../../../../sentinel/model/record.js';
 import { E, M, S, heartbeatOf, recordOf, groupStateOf, voteOf } from '../../../kit/worlds/lab.js';
 
 const persist = (promised: number): Effect => ({ kind: 'persist', record: recordOf({ promised: E(promised) }) });
@@ -78,7 +78,7 @@ describe('the effect pipeline', () => {
     ['the confirmation that a group state is stored', written(true), true],
     ['the response that a group state is not stored', written(false), false],
     ['a request for votes', send({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null }), false],
-    ['a leader’s group state', send({ kind: 'write', epoch: E(2), groupState: groupStateOf() }), false],
+    ['a leader’s group state', send({ kind: 'write', groupState: groupStateOf() }), false],
     ['a promotion', { kind: 'promote', server: S(6), isReturn: false }, false],
   ] as const) {
     it(`${isOne ? 'treats' : 'does not treat'} ${what} as a promise`, () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { watchCommits } from '../../../../tools/simulator/checkers/acknowledged-writes.js';
 import { agreedMaster } from '../../../../tools/simulator/model/group-health.js';
-import type { BreakableRule } from '../../../../tools/simulator/model/cluster.js';
+import type { BreakableRule } from '../../../../tools/simulator/model/rules.js';
 import { startAgents } from '../../../../tools/simulator/world/synchronous-replication.js';
 import { startClients } from '../../../../tools/simulator/world/clients.js';
 import type { World } from '../../../../tools/simulator/world/world.js';

@@ -61,7 +61,7 @@ describe('an event without a row', () => {
     { kind: 'cancelled' },
     { kind: 'campaignDue' },
     { kind: 'elected' },
-    { kind: 'notElected', refusals: [] },
+    { kind: 'notElected' },
     { kind: 'recorded' },
     { kind: 'resendDue' },
     { kind: 'done', position: null },

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import { maxLengthMs } from '../../../../sentinel/lease/lease.js';
 import { step, takeEffects } from '../../../../sentinel/core.js';
-import { maxLengthMs } from '../../../../sentinel/lease/lease-length.js';
 import { Lab, M, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100 };

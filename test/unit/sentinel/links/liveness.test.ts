@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { isPresent } from '../../../../sentinel/members/presence.js';
 import {
   create,
   createLiveness,
@@ -17,7 +18,6 @@ import {
   type Message,
   type State,
 } from '../../../../sentinel/index.js';
-import { isPresent } from '../../../../sentinel/members/members.js';
 import { E, M, S, groupStateOf, heartbeatOf, recordOf } from '../../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100 };
@@ -182,16 +182,6 @@ describe('the local monitor of several masters', () => {
     const grant = { kind: 'leased', seq: monitor.group(0).pace.seq, withdrawals: 0 } as const;
     // The duplicate makes the group count its promises again.
     expect(ends(monitor.hear(0, grant).pass(250).hear(0, grant))).to.deep.equal([900]);
-  });
-
-  it('does not answer each withdrawal with a request while it asks for two lengths in turn', () => {
-    const monitor = holder(1);
-    const state = monitor.group(0);
-    const config = { ...state.config, lease: { ...lease, lengthMs: 2000 } };
-    step(state, { kind: 'reconfigured', config }, monitor.now);
-    monitor.grant(0).kinds();
-    monitor.sent.length = 0;
-    expect(monitor.withdrawal('g0', 1).tick(0).kinds()).to.deep.equal([]);
   });
 
   it('asks again at once for a grant that was withdrawn', () => {

@@ -1,11 +1,6 @@
 import { expect } from 'chai';
-import { healthOf } from '../../../../sentinel/state/servers.js';
-import {
-  actionTimeoutMs,
-  highWaterMarkPeriodMs,
-  noteSuccess,
-  backOffAfterFailure,
-} from '../../../../sentinel/links/pace.js';
+import { healthOf } from '../../../../sentinel/state/state.js';
+import { actionTimeoutMs, highWaterMarkPeriodMs, backOffAfterFailure } from '../../../../sentinel/links/pace.js';
 import { Lab, S } from '../../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {
@@ -16,7 +11,7 @@ describe('the pace of a monitor', () => {
       return lab.state.pace.backoffUntilMs - lab.now;
     };
     expect(Array.from({ length: 8 }, failed)).to.deep.equal([100, 200, 400, 800, 1600, 3200, 3200, 3200]);
-    noteSuccess(lab.state);
+    lab.state.pace.failures = 0;
     expect(failed()).to.equal(100);
     failed();
     lab.pass(60_000);

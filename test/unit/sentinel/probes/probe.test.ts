@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { probeSoon } from '../../../../sentinel/probes/probe.js';
+import type { Heartbeat } from '../../../../sentinel/index.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED = { kind: 'refused' } as const;
@@ -36,7 +37,7 @@ describe('probing the servers', () => {
 
   const NEEDS_REPORT: readonly (readonly [string, (lab: Lab) => void])[] = [
     ['a lost connection', (lab) => lab.feed({ kind: 'connectionLost', server: S(6) })],
-    ['a request from a peer', (lab) => lab.hear(7, { kind: 'probeRequest', server: S(6) })],
+    ['a response that its local monitor misses', (lab) => lab.hear(6, missing(6))],
     ['a missing response', (lab) => lab.see(6, { kind: 'silent' })],
     ['a replica whose link is down', (lab) => lab.see(6, UNLINKED)],
     ['a newer group state', (lab) => lab.learn(7, groupStateOf({ version: 2, order: [S(6), S(5), S(7)] }))],
@@ -52,10 +53,10 @@ describe('probing the servers', () => {
     });
   }
 
-  it('happens immediately when a connection is lost or a peer asks for it', () => {
+  it('happens immediately when a connection is lost or the local monitor misses a response', () => {
     const lab = Lab.healthy()
       .feed({ kind: 'connectionLost', server: S(5) })
-      .hear(7, { kind: 'probeRequest', server: S(7) });
+      .hear(7, missing(7));
     expect(lab.wanted('probe').map(({ server }) => server)).to.deep.equal([S(5), S(7)]);
     lab.feed({ kind: 'connectionLost', server: S(9) });
     expect(() => probeSoon(lab.state, S(9))).not.to.throw();
@@ -70,14 +71,20 @@ describe('probing the servers', () => {
     }
   });
 
-  it('the local monitor asks the other monitors to probe when its server does not respond', () => {
-    const lab = Lab.healthy({ self: 5 })
+  it('the local monitor tells the other monitors at once when its server does not respond', () => {
+    const lab = Lab.healthy({ self: 5 }).pass(100);
+    lab
+      .feed({ kind: 'connectionLost', server: S(5) })
       .pass(100)
-      .feed({ kind: 'connectionLost', server: S(5) });
-    lab.pass(150);
-    expect(lab.sent('probeRequest').length).to.equal(2);
-    lab.pass(300);
-    expect(lab.sent('probeRequest').length, 'once in a row of missing answers').to.equal(2);
+      .take();
+    expect(lab.pass(2).sent('heartbeat')[0]?.views[0]).to.include({ server: S(5), evidence: 'silent' });
+  });
+
+  it('only the first report of the local monitor causes a probe', () => {
+    const lab = Lab.healthy().hear(7, missing(5));
+    expect(lab.wanted('probe')).to.deep.equal([]);
+    lab.hear(7, missing(7)).answerProbes().take();
+    expect(lab.hear(7, missing(7)).wanted('probe')).to.deep.equal([]);
   });
 
   it('a response about a server outside the group is ignored', () => {
@@ -195,3 +202,7 @@ describe('the verdict of the quorum', () => {
     expect(lab.state.peers.has(M(9))).to.equal(false);
   });
 });
+
+function missing(n: number): Heartbeat {
+  return heartbeatOf({ views: [viewOf(S(n), { evidence: 'silent' })] });
+}

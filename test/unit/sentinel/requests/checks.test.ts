@@ -196,7 +196,7 @@ describe('an operator’s request', () => {
       if (hasLease) lab.grantLease();
       lab.meet({ promised: E(promised) }, { promised: E(2) }).take();
       lab.askOrder(6, 5, 7);
-      expect(lab.sent(kind)[0]).to.include({ epoch });
+      expect(lab.sent(kind)[0]).to.nested.include({ [kind === 'write' ? 'groupState.epoch' : 'epoch']: epoch });
     }
   });
 });

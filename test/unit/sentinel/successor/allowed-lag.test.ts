@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { healthOf } from '../../../../sentinel/state/servers.js';
+import { healthOf } from '../../../../sentinel/state/state.js';
 import { allowedLagBytes } from '../../../../sentinel/successor/allowed-lag.js';
 import { lacksData, whyUnfit } from '../../../../sentinel/successor/successor.js';
 import { Lab, S, at, reportOf } from '../../../kit/worlds/lab.js';

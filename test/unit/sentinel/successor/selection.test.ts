@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { lagBehind } from '../../../../sentinel/model/position.js';
-import { rank, sourceAmong, unfitness, type Candidate, type Rules } from '../../../../sentinel/successor/selection.js';
+import { exclusion, rank, sourceAmong, type Candidate, type Rules } from '../../../../sentinel/successor/selection.js';
 import { S, at, reportOf } from '../../../kit/worlds/lab.js';
 
 const rules: Rules = { highWaterMark: at(1000), maxLagBytes: 100, maxLinkDownMs: 5000 };
@@ -60,7 +60,7 @@ describe('selection', () => {
     ['an engine without positions', replicaWith({ position: null }), rules, null],
   ];
   for (const [what, who, given, expected] of rows) {
-    it(`${what}: ${expected ?? 'eligible'}`, () => expect(unfitness(who, given)).to.equal(expected));
+    it(`${what}: ${expected ?? 'eligible'}`, () => expect(exclusion(who, given)?.unfit ?? null).to.equal(expected));
   }
 
   it('prefers more data, then the lower priority, then the rank in the order, then the lower ID', () => {
@@ -208,7 +208,7 @@ const someCandidate: fc.Arbitrary<Candidate> = fc.record({
 
 /** Compares every candidate with every other one, takes the best, and repeats this with the rest. */
 function simpleRank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
-  const fit = candidates.filter((each) => unfitness(each, given) === null);
+  const fit = candidates.filter((each) => exclusion(each, given) === null);
   const downMsOf = (each: Candidate): number => each.report?.upstream?.downMs ?? 0;
   const isAhead = (one: Candidate, other: Candidate): boolean => {
     const [a, b] = [one.report?.position ?? null, other.report?.position ?? null];
@@ -216,7 +216,7 @@ function simpleRank(candidates: readonly Candidate[], given: Rules): readonly Ca
   };
   const excused = candidates.filter((each) => fit.some((other) => isAhead(each, other))).map(downMsOf);
   const maxLinkDownMs = Math.max(given.maxLinkDownMs, ...excused);
-  const left = candidates.filter((each) => unfitness(each, { ...given, maxLinkDownMs }) === null);
+  const left = candidates.filter((each) => exclusion(each, { ...given, maxLinkDownMs }) === null);
   const ranked: Candidate[] = [];
   while (left.length > 0) {
     const best = left.find((one) => left.every((other) => one === other || isBetter(one, other)));

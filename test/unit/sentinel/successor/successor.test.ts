@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { healthierSuccessor, isSeenSince, successors } from '../../../../sentinel/successor/successor.js';
+import { isSeenSince } from '../../../../sentinel/detection/verdict.js';
+import { healthierSuccessor, successors } from '../../../../sentinel/successor/successor.js';
 import { E, Lab, M, S, at, groupStateOf, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */

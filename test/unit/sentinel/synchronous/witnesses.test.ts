@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { hasFreshReport, sourceFor, successors, whyUnfit } from '../../../../sentinel/successor/successor.js';
+import { hasFreshReport } from '../../../../sentinel/detection/verdict.js';
+import { sourceFor, successors, whyUnfit } from '../../../../sentinel/successor/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/synchronous/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
 import { E, Lab, S, at, heartbeatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
@@ -113,7 +114,7 @@ describe('the detachment of witnesses', () => {
     expect(notified.sent('heartbeat').at(-1)).to.include({ masterFence: 'heard' });
     const lab = during(6).meet({}, { version, masterFence: 'heard' }).pass(1000);
     expect(isFenceConfirmed(lab.state, E(2))).to.equal(true);
-    expect(lab.sent('heartbeat').at(-1)).not.to.have.property('masterFence');
+    expect(lab.sent('heartbeat').at(-1)).to.include({ masterFence: undefined });
   });
 
   it('ends when the failover is abandoned: the replica is told to follow the same master again', () => {

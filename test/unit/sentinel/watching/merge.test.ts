@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import { claimants, electedMaster, isAgreedDown } from '../../../../sentinel/watching/watch-state.js';
 import type { ElectedMaster, Observation, View } from '../../../../sentinel/model/message.js';
-import { claimants, electedMaster, isAgreedDown } from '../../../../sentinel/watching/merge.js';
 import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { S } from '../../../kit/worlds/lab.js';
 

@@ -121,7 +121,7 @@ describe('the durability checker', () => {
     ['a vote in another epoch', voteOf(E(3)), false],
     ['a refusal', voteOf(E(2), { isGranted: false, epoch: E(9) }), true],
     ['a request in a later epoch', { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null }, true],
-    ['a write of a later group state', { kind: 'write', epoch: E(2), groupState: newer }, true],
+    ['a write of a later group state', { kind: 'write', groupState: newer }, true],
     [
       'a confirmation of a later group state',
       { kind: 'written', epoch: E(1), version: 2, isStored: true, promised: E(2) },
@@ -143,7 +143,7 @@ describe('the durability checker', () => {
 
 /** A leader asks a voter to store a group state. */
 function writeOf(groupState: GroupState): Effect {
-  return { kind: 'send', to: M(7), message: { kind: 'write', epoch: groupState.epoch, groupState } };
+  return { kind: 'send', to: M(7), message: { kind: 'write', groupState } };
 }
 
 describe('the promotion checker', () => {

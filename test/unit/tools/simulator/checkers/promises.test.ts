@@ -12,7 +12,7 @@ const WRITTEN = { kind: 'written', epoch: E(1), version: 1, isStored: true, prom
 describe('the stale epoch checker', () => {
   const exchanges: readonly (readonly [request: Message, answer: Message])[] = [
     [ASK_LEASE, LEASED],
-    [{ kind: 'write', epoch: E(1), groupState: groupStateOf() }, WRITTEN],
+    [{ kind: 'write', groupState: groupStateOf() }, WRITTEN],
     [{ kind: 'voteRequest', epoch: E(1), purpose: 'failover', groupState: null }, voteOf(E(1))],
   ];
   for (const [request, answer] of exchanges) {
@@ -46,7 +46,7 @@ describe('the lease promise checker', () => {
   it('accepts one change of voters during a lease, and detects a second one', () => {
     const change = (from: number[], to: number[]): Message => {
       const next = { voters: to.map(M), order: [], former: [] };
-      return { kind: 'write', epoch: E(1), groupState: groupStateOf({ voters: from.map(M), next }) };
+      return { kind: 'write', groupState: groupStateOf({ voters: from.map(M), next }) };
     };
     bound()
       .hears(change([5, 6, 7], [5, 6, 7, 8]))
