@@ -104,6 +104,13 @@ describe('the gate', () => {
     await expectClients('served');
   });
 
+  it('lets a connection attempt succeed by retransmission once the server is opened', async () => {
+    await restartServer();
+    const [early] = [ping(wire.far, '10.99.0.1'), await ping(wire.far, '10.99.0.1', GIVE_UP_MS)];
+    await gate.open(SERVER, await closedSockets());
+    expect(await early).to.equal('PONG\n');
+  });
+
   it('does not open the successor of the process that the monitor has seen', async () => {
     await restartServer();
     const seen = await closedSockets();

@@ -55,13 +55,22 @@ export function probe(host: Host, effect: ProbeEffect, context: EffectContext): 
     if (depth === 'report' && result.kind === 'answered') limitFullSyncs(cluster.servers, server, fullSync);
     context.later(host, delayMs / 2, () => finish(result));
   };
-  if (!cluster.network.reaches(host.n, server.n)) return timeOut();
-  context.later(host, delayMs / 2, () => {
+  const send = (retryMs: number): void => {
+    if (isOver) return;
+    if (cluster.network.reaches(host.n, server.n)) return context.later(host, delayMs / 2, arrive);
+    if (retryMs === FIRST_RETRANSMISSION_MS) timeOut();
+    if (retryMs < timeoutMs) context.later(host, retryMs, () => send(2 * retryMs));
+  };
+  const arrive = (): void => {
     if (!server.isHung) return respond();
     server.backlog.push(respond);
     timeOut();
-  });
+  };
+  send(FIRST_RETRANSMISSION_MS);
 }
+
+/** TCP repeats a lost handshake after this time, and doubles it. Other lost segments are repeated sooner. */
+const FIRST_RETRANSMISSION_MS = 1000;
 
 /** Sends an action to a server, optionally for a leader. The server may perform it even if the response is lost. */
 export function act(host: Host, action: ModelAction, context: EffectContext, requester: Requester | null = null): void {
