@@ -77,6 +77,14 @@ const REBOOT: Fault = {
   end: (_, master) => master.powerOn(),
 };
 
+/** Breaks an assumption of the guarantees, to show that the measurement sees two masters. */
+const CONTROL = cutOffAfter(
+  'monitor killed, firewall flushed',
+  `systemctl mask --runtime quorated; systemctl kill --signal=KILL quorated; nft flush ruleset
+  redis-cli --no-auth-warning -a $(cat /etc/quorate/redis-password) CONFIG SET min-replicas-to-write 0`,
+  'systemctl unmask --runtime quorated; systemctl start quorated',
+);
+
 const LAYOUTS = [
   { title: 'three servers', servers: 3, faults: [KILLED, STOPPED, REBOOT] },
   { title: 'two servers and an arbiter', servers: 2, faults: [KILLED, STOPPED] },
@@ -119,6 +127,14 @@ describe('two masters on stock hosts', () => {
           expect(runs.flatMap((run) => ENGINES.flatMap((engine) => run[engine].overlaps))).to.deep.equal([]);
         });
       }
+
+      if (servers < 3) return;
+      it(`are seen in the control: ${CONTROL.title}`, async () => {
+        const { overlaps, gapMs } = (await measure(site, logs, CONTROL)).redis;
+        const timesMs = [Math.max(0, ...overlaps.map(({ fromMs, toMs }) => toMs - fromMs)), gapMs, gapMs];
+        rows.push([`${title} (control)`, CONTROL.title, 'redis', '1', ...timesMs.map((ms) => `${Math.ceil(ms)} ms`)]);
+        expect(timesMs[0]).to.be.above(WATCH_MS / 2);
+      });
     });
   }
 });
