@@ -25,14 +25,8 @@ import {
 import { disarmStep, isUnstoppable } from '../lease/disarm.js';
 import { abstainsMsOf, holdsLease, leaseEndMs, leaseInUse } from '../lease/lease.js';
 import { activityOf } from '../detection/activity.js';
-import {
-  countAgreeing,
-  hasFreshReport,
-  isAboutToAnswer,
-  isReachable,
-  isReachableByMajority,
-  isSeenSince,
-} from '../detection/verdict.js';
+import { isAboutToAnswer, isReachableByMajority } from '../detection/reachability.js';
+import { countAgreeing, hasFreshReport, isReachable, isSeenSince } from '../detection/verdict.js';
 import { acknowledgementsStep } from '../synchronous/acknowledgements.js';
 import {
   autoSwitchover,

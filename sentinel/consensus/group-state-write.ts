@@ -6,8 +6,7 @@ import type { Amendment, GroupState } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { invariant } from '../model/invariant.js';
 import type { Written } from '../model/message.js';
-import { lagBehind } from '../model/position.js';
-import type { Position } from '../model/report.js';
+import { lagBehind, type Position } from '../model/position.js';
 import {
   isBoundByFormerVoters,
   isCommittedInTerm,
@@ -223,7 +222,7 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
   for (const health of state.serverHealth.values()) health.isReportWanted = true;
   if (groupState.master !== undefined && isNewTenure(before, groupState)) probeSoon(state, groupState.master);
   if (before?.master !== undefined && before.master !== groupState.master) {
-    Object.assign(state, { isOdown: false, isOdownReported: false, tenureSinceMs: state.now, tenure: new Tenure() });
+    Object.assign(state, { isOdown: false, odownReportedAtMs: null, tenureSinceMs: state.now, tenure: new Tenure() });
     state.tenure.followsBusyMaster = activityOf(state, before.master) !== null;
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
     const known = state.unreportedSwitch?.from ?? before.master;

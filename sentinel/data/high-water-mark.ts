@@ -11,7 +11,8 @@ import {
   reachIn,
   sharedLineage,
 } from '../model/position.js';
-import type { Position, ServerReport } from '../model/report.js';
+import type { Position } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
 import { isEnough, isLocalServer, kernel, serversOf, soleVoterOf } from '../kernel/index.js';
 import { canReport, type ServerHealth } from '../state/health.js';
 import { emitEvent, healthOf, masterHealth, stableMaster, type State } from '../state/state.js';
@@ -23,13 +24,17 @@ import { missingMs } from '../detection/detector.js';
 import { isAnswering, localView, viewsOf } from '../detection/verdict.js';
 import { canBeHeldBack, lacksData, successors } from '../successor/successor.js';
 
-/** A large jump counts only once a second report confirms it. Persisted at most once a second. */
+/** Also raises the timeline. A large jump counts once a second report confirms it. Persisted at most once a second. */
 export function maybeRaiseHighWaterMark(
   state: State,
   health: ServerHealth,
   before: ServerReport | null,
   report: ServerReport,
 ): void {
+  // The timeline of a server whose data is unrelated to the group's does not count.
+  const { groupState, highWaterMark: mark } = state.record;
+  const isOfGroup = mark !== null && report.position !== null && sharedLineage(mark, report.position) !== null;
+  if (isOfGroup || health.server === groupState?.master) raiseTimeline(state, report.timeline ?? 0);
   if (stableMaster(state) !== health.server || report.role !== 'master' || isDataReplaced(state)) return;
   if (hasDroppedPartialRecord(state, before, report)) kernel.saveAnnotations(state, { highWaterMark: report.position });
   if (report.position === null || hasLostData(state, health)) return;
@@ -212,14 +217,6 @@ function isFinal(state: State, { reportedAtMs }: ServerHealth, master: ServerHea
   return (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
 }
 
-/** Ignores servers whose data is unrelated to the group's. */
-export function noteTimeline(state: State, server: ServerId, { timeline, position }: ServerReport): void {
-  const { groupState, highWaterMark, highestTimeline = 0 } = state.record;
-  if (timeline === undefined || timeline <= highestTimeline) return;
-  const isOfGroup = highWaterMark !== null && position !== null && sharedLineage(highWaterMark, position) !== null;
-  if (isOfGroup || server === groupState?.master) raiseTimeline(state, timeline);
-}
-
 /**
  * Records a timeline that this monitor or a peer has seen. A new master needs a lease from a majority, so its local
  * monitor learns of every timeline that a majority knows.
@@ -272,14 +269,14 @@ function ownOffset({ record: { highWaterMark } }: State, { report, servedOffset 
 }
 
 /** Whether the master has restarted into a new lineage while the high-water mark is still in the old one. */
-export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
+function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
   const position = report?.position ?? null;
   if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
   return isRestarted || hasDiverged(position, highWaterMark);
 }
 
 /** The data of a group's only server is authoritative, even after a loss. */
-export function isAlone(state: State): boolean {
+function isAlone(state: State): boolean {
   return serversOf(state).length === 1;
 }
 
@@ -299,14 +296,14 @@ export function isFixedMasterAhead(state: State, master: ServerHealth): boolean 
 }
 
 /** Whether the server is empty, or its position shows that it is missing writes that the master had. */
-export function isKnownStale({ record: { highWaterMark } }: State, { report }: ServerHealth): boolean {
+function isKnownStale({ record: { highWaterMark } }: State, { report }: ServerHealth): boolean {
   const position = report?.position ?? null;
   if (highWaterMark === null || position === null) return false;
   return (lagBehind(highWaterMark, position) ?? (report?.hasData === false ? highWaterMark.offset : 0)) > 0;
 }
 
 /** False if the lineages cannot be compared, as after a restart from an append-only file, which may have lost nothing. */
-export function isKnownBehind(highWaterMark: Position | null, position: Position): boolean {
+function isKnownBehind(highWaterMark: Position | null, position: Position): boolean {
   return highWaterMark !== null && hasDiverged(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
 }
 

@@ -2,13 +2,13 @@
 
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
-import type { Position } from '../model/report.js';
-import { isEnough, isMember, localMonitorOf, serversOf, soleVoterOf } from '../kernel/index.js';
+import type { Position } from '../model/position.js';
+import { isMember, localMonitorOf, serversOf, soleVoterOf } from '../kernel/index.js';
 import { emitEvent, healthOf, viewOf, type State } from '../state/state.js';
 import { isDue } from '../state/timers.js';
 import { currentPause } from '../maintenance/restrictions.js';
 import { isMasterFixed, quorumOf } from '../members/members.js';
-import { heartbeatOf, isLive, isNewlyLinked, isPresent } from '../members/presence.js';
+import { heartbeatOf, isLive, isPresent } from '../members/presence.js';
 import { backPressureMs, positionWaitMs, probePeriodMs, usualMs } from '../links/pace.js';
 import { missingMs } from './detector.js';
 
@@ -69,46 +69,6 @@ function hasSay(state: State, monitor: MonitorId): boolean {
   return (soleVoterOf(state) ?? monitor) === monitor;
 }
 
-/** Whether enough voters to elect a leader reach the server now. */
-export function isReachableByMajority(state: State, server: ServerId): boolean {
-  const reaching = reachingMonitors(state, server);
-  return isEnough(state, (voter) => reaching.has(voter));
-}
-
-/**
- * Whether enough voters reach the server, or soon may. Just after a partition a voter is still waiting for lost
- * responses, so its view is not evidence against the server. Nor is the lack of a view of a server that has just joined.
- */
-export function mayBeReachableByMajority(state: State, server: ServerId): boolean {
-  const reaching = reachingMonitors(state, server);
-  const mayReach = (voter: MonitorId): boolean => isNewlyLinked(state, voter) || isYetToProbe(state, voter, server);
-  return isEnough(state, (voter) => reaching.has(voter) || mayReach(voter));
-}
-
-/** Whether the peer is present, and has had neither a response from the server nor a reason to suspect it. */
-function isYetToProbe(state: State, peer: MonitorId, server: ServerId): boolean {
-  const views = heartbeatOf(state, peer)?.views;
-  const view = views?.find((each) => each.server === server);
-  return views !== undefined && (view === undefined || (view.role === null && view.evidence === null));
-}
-
-/** Whether the server is unresponsive from here, but reachable by its local monitor, which has just reconnected. */
-export function isAboutToAnswer(state: State, server: ServerId): boolean {
-  const localMonitor = localMonitorOf(state, server);
-  if (localMonitor === null || !isNewlyLinked(state, localMonitor)) return false;
-  return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(localMonitor);
-}
-
-/** The monitors that are present and get responses from the server. */
-export function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {
-  const reaching = viewsOf(state, server).filter(({ view }) => isReached(view));
-  return new Set(reaching.map(({ monitor }) => monitor));
-}
-
-function isReached({ evidence, role }: View): boolean {
-  return role !== null && (evidence === null || evidence === 'fenced');
-}
-
 export function isServerOdown(state: State, server: ServerId): boolean {
   return healthOf(state, server).isDown && countAgreeing(state, server) >= quorumOf(state);
 }
@@ -118,13 +78,12 @@ export function evaluateMaster(state: State): void {
   const master = state.record.groupState?.master ?? null;
   if (master === null) return;
   state.isOdown = isServerOdown(state, master);
-  if (state.isOdown === state.isOdownReported) return;
+  if (state.isOdown === (state.odownReportedAtMs !== null)) return;
   const { downReportedAtMs, answeredAtMs } = healthOf(state, master);
   // Losing the quorum, or a suspension of this monitor, does not mean that the master has recovered.
   if (!state.isOdown && downReportedAtMs !== null) return;
-  state.isOdownReported = state.isOdown;
+  state.odownReportedAtMs = state.isOdown ? state.now : null;
   if (!state.isOdown) return emitEvent(state, { kind: 'masterUp', server: master });
-  state.odownReportedAtMs = state.now;
   const { confirmDelayMs = 0 } = state.config;
   emitEvent(state, {
     kind: 'masterDown',

@@ -86,7 +86,7 @@ export function onGuarded(state: State, action: Action, server: ServerId, result
     if (isDone) emitEvent(state, { kind: 'serverFenced', server });
   }
   if (action === 'unfence' && hasEnded) {
-    state.guard.obstacle = result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
+    state.guard.obstacle = result.isDone ? null : result;
     noteUnfenceResult(state, server, result);
     // A successful unfence proves that the server has restarted since it refused connections.
     if (isDone && isGone(state, server))

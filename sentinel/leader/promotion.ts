@@ -6,8 +6,7 @@
 import { isRuleOn } from '../model/config.js';
 import type { FailoverSummary } from '../model/event.js';
 import type { ServerId } from '../model/ids.js';
-import { furthest, sharedLineage } from '../model/position.js';
-import type { Position } from '../model/report.js';
+import { furthest, sharedLineage, type Position } from '../model/position.js';
 import type { AbortCause } from '../model/request.js';
 import { kernel, serversOf, soleVoterOf } from '../kernel/index.js';
 import { isExecuting } from '../state/leadership.js';

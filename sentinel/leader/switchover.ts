@@ -6,8 +6,7 @@
 // Every step before the demotion is reversible. After it the old master accepts no writes, so the successor has every
 // acknowledged write.
 
-import { reachIn } from '../model/position.js';
-import type { Position } from '../model/report.js';
+import { reachIn, type Position } from '../model/position.js';
 import type { AbortCause } from '../model/request.js';
 import { guardedServer } from '../kernel/index.js';
 import type { Idle, Rollback, Switchover, Underway } from '../state/leadership.js';

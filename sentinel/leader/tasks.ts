@@ -20,6 +20,7 @@ import type {
 import { emitEvent, healthOf, masterHealth, positionOf, type State } from '../state/state.js';
 import { currentPause, unchangedPause } from '../maintenance/restrictions.js';
 import { afterChange } from '../members/membership.js';
+import { leavingServer } from '../synchronous/acknowledgements.js';
 import { masterDown, noReplica } from '../successor/force.js';
 import { isRefusing } from '../successor/selection.js';
 import {
@@ -36,7 +37,6 @@ import { isFailoverAllowed } from '../master/confirmation.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { dueAmendments } from '../consensus/candidacy.js';
 import { nextGroupState, startWrite } from '../consensus/group-state-write.js';
-import { leavingServer } from './data-quorum.js';
 import { conflictOf, emitPromote, endRequests } from './underway.js';
 
 /** The votes reveal any unfinished change, which the new leader completes instead of starting its own. */

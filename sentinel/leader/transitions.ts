@@ -1,6 +1,6 @@
 // The transition table of the leadership state machine. docs/internals/failover.md is generated from it.
 
-import type { Position } from '../model/report.js';
+import type { Position } from '../model/position.js';
 import type { AbortCause } from '../model/request.js';
 import { isCommitted } from '../kernel/index.js';
 import { isChangingMembers, isExecuting } from '../state/leadership.js';
@@ -20,12 +20,12 @@ import type {
 } from '../state/leadership.js';
 import { emitEvent, isUnderway, sendHeartbeatSoon, type State } from '../state/state.js';
 import { holdsLease } from '../lease/lease.js';
+import { whyNotRemovable } from '../synchronous/acknowledgements.js';
 import { probeNow } from '../probes/probe.js';
 import { backoffAfterDefeatMs, promisesLeftMs } from '../consensus/candidacy.js';
 import { campaign, requestVotes } from '../consensus/election.js';
 import { highestKnown } from '../consensus/epoch-check.js';
 import { resendWrite } from '../consensus/group-state-write.js';
-import { whyNotRemovable } from './data-quorum.js';
 import {
   afterRecording,
   awaitActivation,

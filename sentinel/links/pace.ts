@@ -87,26 +87,20 @@ export function backOffAfterFailure(state: State, firstMs: number): void {
 export function isBackoffOver(state: State): boolean {
   const { backoffUntilMs, failedAtMs } = state.pace;
   if (state.now >= backoffUntilMs) return true;
-  const maxMs = MAX_BACKOFF_TIMEOUTS * leaderTimeoutMs(state) * backoffFactor(state);
+  const maxMs = BACKOFF.maxTimeouts * leaderTimeoutMs(state) * backoffFactor(state);
   return isDue(state, 'backoff', Math.min(backoffUntilMs, failedAtMs + maxMs));
 }
 
-/** The initial backoff is at most this multiple of `leaderTimeoutMs`. */
-const MAX_BACKOFF_TIMEOUTS = 4;
-
-/** The failure count resets after this long without a failure. */
-const FORGET_MS = 60_000;
-
-/** The maximum exponent of the backoff. */
-const MAX_DOUBLINGS = 5;
+/** The first backoff is at most `maxTimeouts` of a leader. The failures are forgotten after `forgetMs` without one. */
+const BACKOFF = { maxTimeouts: 4, maxDoublings: 5, forgetMs: 60_000 };
 
 function failuresInRow({ pace, now }: State): number {
-  return now - pace.failedAtMs < FORGET_MS ? pace.failures : 0;
+  return now - pace.failedAtMs < BACKOFF.forgetMs ? pace.failures : 0;
 }
 
 /** Factor for waiting times. It doubles with each failed attempt after the first. */
 function backoffFactor(state: State): number {
-  return 2 ** Math.min(MAX_DOUBLINGS, Math.max(0, failuresInRow(state) - 1));
+  return 2 ** Math.min(BACKOFF.maxDoublings, Math.max(0, failuresInRow(state) - 1));
 }
 
 /** The round-trip time to a majority. */

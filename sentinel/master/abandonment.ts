@@ -14,15 +14,8 @@ import { currentPause, currentRestore } from '../maintenance/restrictions.js';
 import { canLead, masterMonitor, needed } from '../members/members.js';
 import { hasNewLink, isHeardByOthers, isNewlyLinked, isPresent } from '../members/presence.js';
 import { activityOf, awaitsInspection, usesFiles } from '../detection/activity.js';
-import {
-  countViews,
-  isAnswering,
-  isReachable,
-  isReachableByMajority,
-  localView,
-  reachingMonitors,
-  viewsOf,
-} from '../detection/verdict.js';
+import { isReachableByMajority, reachingMonitors } from '../detection/reachability.js';
+import { countViews, isAnswering, isReachable, localView, viewsOf } from '../detection/verdict.js';
 import { mayRollBack } from '../synchronous/witnesses.js';
 import { whyNotForcible } from '../successor/force.js';
 import { autoSwitchover, presentMaster, successors, undisputedSuccessors } from '../successor/successor.js';

@@ -62,7 +62,7 @@ export function awaitsOperator(state: State): boolean {
 export function isLossUnconfirmed(state: State): boolean {
   const { config, isOdown, odownReportedAtMs, now, tenure } = state;
   const [master, confirmedMs] = [isOdown ? masterHealth(state) : null, now - (config.confirmDelayMs ?? 0)];
-  if (master === null || odownReportedAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay')) return false;
+  if (master === null || (odownReportedAtMs ?? now) <= confirmedMs || !isRuleOn(config, 'confirm-delay')) return false;
   if (isRepeated(tenure.crashes, confirmedMs) || localVerdict(state, master.server) !== null) return false;
   return !hasLostData(state, master);
 }

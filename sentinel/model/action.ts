@@ -1,7 +1,7 @@
 // The actions that a monitor can perform on a server, and their results.
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { Position } from './report.js';
+import type { Position } from './position.js';
 
 export type ServerAction =
   /**

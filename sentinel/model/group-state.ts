@@ -1,7 +1,7 @@
 // The group state that the monitors agree on, with its ordering and validation, and the record that holds it on disk.
 
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { Position } from './report.js';
+import type { Position } from './position.js';
 
 /**
  * The agreed record of a group, a register that only the leader of `epoch` writes.

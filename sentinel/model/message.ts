@@ -4,7 +4,8 @@ import type { ActionResult, DelegatedAction } from './action.js';
 import type { Levels } from './config.js';
 import type { GroupState, Version } from './group-state.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
-import type { Activity, Concern, Fault, Position, Safeguards, WriteRefusal } from './report.js';
+import type { Position } from './position.js';
+import type { Activity, Concern, Fault, Safeguards, WriteRefusal } from './report.js';
 import type { ActionRefusal, Change, MuteCause, Outcome, VoteRefusal } from './request.js';
 
 export type Message =

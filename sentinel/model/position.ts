@@ -1,6 +1,26 @@
-// Compares replication positions across lineages.
+// Replication positions, and their comparison across lineages.
 
-import { MAX_ANCESTORS, type Position } from './report.js';
+/**
+ * A place in a lineage of writes. Every promotion starts a new lineage, which branches off from the one before. Two
+ * positions can be compared if one lineage is an ancestor of both, or the same for both.
+ */
+export interface Position {
+  /** Identity of the lineage (Redis: the replication id). */
+  readonly lineage: string;
+  /** Byte offset in the replication stream. A new lineage continues from the offset at which it forked. */
+  readonly offset: number;
+  /** The lineages from which this one descends, nearest first; at most `MAX_ANCESTORS`. */
+  readonly ancestors: readonly Ancestor[];
+}
+
+/** An older lineage, and where the next younger one branched off from it. */
+export interface Ancestor {
+  readonly lineage: string;
+  readonly forkOffset: number;
+}
+
+/** Each promotion or restart of a master adds an ancestor. A server is rarely absent for this many. */
+export const MAX_ANCESTORS = 16;
 
 /**
  * The offset up to which `position` has the writes of `reference`, in their most recent common lineage. Within one

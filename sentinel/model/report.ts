@@ -1,6 +1,7 @@
 // Probe results: what engines report about a server, in engine-independent form.
 
 import type { ServerId } from './ids.js';
+import type { Position } from './position.js';
 
 export type ProbeResult =
   | ServerReport
@@ -187,28 +188,6 @@ export interface CopyProgress {
   readonly method: 'cloning' | 'rewinding';
   readonly percent: number;
 }
-
-/**
- * A place in a lineage of writes. Every promotion starts a new lineage, which branches off from the one before. Two
- * positions can be compared if one lineage is an ancestor of both, or the same for both.
- */
-export interface Position {
-  /** Identity of the lineage (Redis: the replication id). */
-  readonly lineage: string;
-  /** Byte offset in the replication stream. A new lineage continues from the offset at which it forked. */
-  readonly offset: number;
-  /** The lineages from which this one descends, nearest first; at most `MAX_ANCESTORS`. */
-  readonly ancestors: readonly Ancestor[];
-}
-
-/** An older lineage, and where the next younger one branched off from it. */
-export interface Ancestor {
-  readonly lineage: string;
-  readonly forkOffset: number;
-}
-
-/** Each promotion or restart of a master adds an ancestor. A server is rarely absent for this many. */
-export const MAX_ANCESTORS = 16;
 
 /** The report of a writable master or a connected replica. */
 export function healthyReport(instance: string, follows: ServerId | null): ServerReport {

@@ -2,8 +2,8 @@
 
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
-import { completed } from '../model/position.js';
-import { isLinkedTo, type Position, type ProbeResult, type ServerReport } from '../model/report.js';
+import { completed, type Position } from '../model/position.js';
+import { isLinkedTo, type ProbeResult, type ServerReport } from '../model/report.js';
 import { isLocalServer, localMaster, localMonitorOf } from '../kernel/index.js';
 import type { ServerHealth } from '../state/health.js';
 import { crowding, linkTo, spacingMs } from '../state/liveness.js';
@@ -31,13 +31,7 @@ import { noteEnforcement } from '../synchronous/acknowledgements.js';
 import { noteProgress } from '../successor/allowed-lag.js';
 import { missingBytes } from '../successor/selection.js';
 import { fullSyncRuleOf, withholdsFullSyncs } from '../data/full-sync.js';
-import {
-  hasLostData,
-  isDownForRestore,
-  maybeAcceptLoss,
-  maybeRaiseHighWaterMark,
-  noteTimeline,
-} from '../data/high-water-mark.js';
+import { hasLostData, isDownForRestore, maybeAcceptLoss, maybeRaiseHighWaterMark } from '../data/high-water-mark.js';
 
 export function onProbeResult(state: State, server: ServerId, reported: ProbeResult): void {
   const health = state.serverHealth.get(server);
@@ -263,7 +257,6 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, before, report);
   noteProgress(state, health, report);
-  noteTimeline(state, health.server, report);
   noteEnforcement(state, health.server, report);
 }
 

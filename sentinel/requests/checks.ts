@@ -13,10 +13,10 @@ import { afterChange, isAbout, isSameMembership, membershipOf, type MemberChange
 import { isPresent } from '../members/presence.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import { isReachable } from '../detection/verdict.js';
+import { fewAcknowledgers } from '../synchronous/acknowledgements.js';
 import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
 import { isRefusing } from '../successor/selection.js';
 import { hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
-import { fewAcknowledgers } from '../leader/data-quorum.js';
 import { conflictOf, mayStore } from '../leader/underway.js';
 
 /** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */
@@ -161,7 +161,7 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 type Add = Extract<Change, { kind: 'add' }>;
 
 /** Why the request is invalid, or null. */
-export function invalidMemberChange(state: State, change: MemberChange): Outcome | null {
+function invalidMemberChange(state: State, change: MemberChange): Outcome | null {
   const { voters, order, former } = membershipOf(state);
   const { monitor, server } = change;
   if (change.kind === 'add') return whyDuplicateHost(state, change);
@@ -172,7 +172,7 @@ export function invalidMemberChange(state: State, change: MemberChange): Outcome
 }
 
 /** The outcome if the group already has the requested members, or null. */
-export function noopMemberChange(state: State, change: MemberChange): Outcome | null {
+function noopMemberChange(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   const member = change.server ?? change.monitor;
   if (groupState === null || groupState.next !== null || member === null) return null;
@@ -181,7 +181,7 @@ export function noopMemberChange(state: State, change: MemberChange): Outcome | 
 }
 
 /** Why the membership change is currently impossible, or null. */
-export function impossibleMemberChange(state: State, change: MemberChange): Outcome | null {
+function impossibleMemberChange(state: State, change: MemberChange): Outcome | null {
   const { groupState } = state.record;
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;

@@ -2,8 +2,9 @@
 
 import type { ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
+import type { Position } from '../model/position.js';
 import type { Recent } from '../model/recent.js';
-import type { Fault, Position, ProcessReport, ServerReport } from '../model/report.js';
+import type { Fault, ProcessReport, ServerReport } from '../model/report.js';
 import type { Streak } from './master.js';
 import { NEVER } from './timers.js';
 

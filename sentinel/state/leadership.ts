@@ -4,7 +4,7 @@ import type { DelegatedAction } from '../model/action.js';
 import type { Amendment, GroupState } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { ActionRequest, Vote } from '../model/message.js';
-import type { Position } from '../model/report.js';
+import type { Position } from '../model/position.js';
 import type { AbortCause } from '../model/request.js';
 
 /** Times are monotonic ms; `sinceMs` is when the state was entered. */

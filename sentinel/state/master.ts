@@ -1,5 +1,6 @@
 // The state of the master and of this host's part in it: its tenure, the local fence, and the virtual addresses.
 
+import type { ActionResult } from '../model/action.js';
 import type { Evidence } from '../model/message.js';
 import { NEVER } from './timers.js';
 
@@ -43,17 +44,11 @@ export class Guard {
   /** How many fences of this process have failed in a row. */
   failures = 0;
   /** Why the server could not be unfenced when that was last tried; null if it could. */
-  obstacle: Obstacle | null = null;
+  obstacle: Extract<ActionResult, { isDone: false }> | null = null;
   /** The last resort that a fence has taken against this process; null if none is in effect. */
   process: 'suspended' | 'killed' | null = null;
   /** Whether this monitor has led a failover in which every promotion failed, since it took that last resort. */
   hasFailoverFailed = false;
-}
-
-/** `isForbidden`: permission was denied, so a retry will fail too. */
-export interface Obstacle {
-  readonly reason: string;
-  readonly isForbidden: boolean;
 }
 
 /**

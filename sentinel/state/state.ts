@@ -6,8 +6,9 @@ import type { EventData } from '../model/event.js';
 import type { DurableRecord, Membership, Version } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { ActionReply, Heartbeat, Message, SaveProgress, View, VoteRequest } from '../model/message.js';
+import type { Position } from '../model/position.js';
 import type { Random } from '../model/random.js';
-import type { Activity, Position, ServerReport } from '../model/report.js';
+import type { Activity, ServerReport } from '../model/report.js';
 import type { Change } from '../model/request.js';
 import { send, type KernelView, type StandingView } from '../kernel/index.js';
 import { ServerHealth } from './health.js';
@@ -59,10 +60,8 @@ export class PolicyState {
   unreportedSwitch: UnreportedSwitch | null = null;
   /** Whether the quorum considers the master down. */
   isOdown = false;
-  /** Whether the last event reported odown. */
-  isOdownReported = false;
-  /** When that was last reported. */
-  odownReportedAtMs = 0;
+  /** When that was reported; null if the master has been reported as up since. */
+  odownReportedAtMs: number | null = null;
   isDrained = false;
   /** An upper bound on the start of the pause. */
   pauseBeganMs: number;

@@ -1,8 +1,8 @@
 // Pure rules for which servers are eligible for promotion and how they rank.
 
 import type { ServerId } from '../model/ids.js';
-import { lagBehind, reachIn } from '../model/position.js';
-import type { Position, ServerReport } from '../model/report.js';
+import { lagBehind, reachIn, type Position } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
 import type { Unfit } from '../model/request.js';
 
 /** One server as a possible successor of the master. */

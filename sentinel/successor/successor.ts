@@ -3,8 +3,8 @@
 import { isNeverPromoted, isRuleOn } from '../model/config.js';
 import { forcedTarget } from '../model/group-state.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { furthest, sharedLineage } from '../model/position.js';
-import type { Position, ServerReport } from '../model/report.js';
+import { furthest, sharedLineage, type Position } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
 import type { Unfit } from '../model/request.js';
 import { isEnough, isLocalServer, localMonitorOf, serversOf } from '../kernel/index.js';
 import { canReport, isUnusable } from '../state/health.js';
@@ -17,14 +17,13 @@ import { isDisarmed } from '../lease/disarm.js';
 import { isReplayed, isReturning } from '../detection/activity.js';
 import { missingMs } from '../detection/detector.js';
 import { pastFailureOf } from '../detection/failures.js';
+import { isReachableByMajority, mayBeReachableByMajority } from '../detection/reachability.js';
 import {
   hasFreshReport,
   isAnswering,
   isLost,
   isReachable,
-  isReachableByMajority,
   localView,
-  mayBeReachableByMajority,
   peerHighWaterMarks,
   viewsOf,
 } from '../detection/verdict.js';

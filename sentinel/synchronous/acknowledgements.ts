@@ -1,15 +1,18 @@
-// Changes the number of synchronous replicas while the group runs. A failover must never rely on more acknowledgements
-// than the lost master waited for, so the group state holds both numbers. README.md has the safety argument.
+// Changes the number of synchronous replicas, or removes one, while the group runs. A failover must never rely on more
+// copies than the lost master waited for, so the others first catch up. README.md has the safety argument.
 
 import { isRuleOn } from '../model/config.js';
 import { isAtRest, type Acknowledgements, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
-import { lagBehind } from '../model/position.js';
-import type { Position, ServerReport } from '../model/report.js';
+import { lagBehind, type Position } from '../model/position.js';
+import type { ServerReport } from '../model/report.js';
+import type { Outcome } from '../model/request.js';
 import { localMaster, serversOf } from '../kernel/index.js';
-import type { Amendments } from '../state/leadership.js';
-import { healthOf, type State } from '../state/state.js';
+import type { Amendments, Underway, Update } from '../state/leadership.js';
+import { healthOf, hurry, masterHealth, positionOf, type PendingRequest, type State } from '../state/state.js';
 import { startTimer } from '../state/timers.js';
+import { afterChange } from '../members/membership.js';
+import { isReachable } from '../detection/verdict.js';
 
 /**
  * The numbers in force: those of the group state or, before there is one, the configured number. A running master must
@@ -74,8 +77,77 @@ function isReplicated(state: State, master: ServerId, count: number): boolean {
   return mark !== null && serversOf(state).filter((each) => each !== master && has(state, each, mark)).length >= count;
 }
 
-function has(state: State, server: ServerId, mark: Position): boolean {
-  const { report, isDown } = healthOf(state, server);
-  const position = isDown ? null : (report?.position ?? null);
-  return position !== null && lagBehind(mark, position) === 0;
+function has(state: State, server: ServerId, mark: Position | null): boolean {
+  const position = isReachable(state, server) ? positionOf(state, server) : null;
+  return mark !== null && position !== null && lagBehind(mark, position) === 0;
+}
+
+/** Minimum timeout for a recorded removal. Meanwhile, commits wait for the remaining replicas. */
+export const REMOVAL_TIMEOUT_MS = 5000;
+
+/** The probe interval while a removal waits. */
+const PROBE_MS = 50;
+
+/**
+ * The server that this order removes from a synchronous group, or null. It may hold the only second copy of a write, so
+ * it must stop acknowledging and the others must catch up before it leaves (see README.md).
+ */
+export function leavingServer(state: State, order = state.record.groupState?.next?.order): ServerId | null {
+  const { config } = state;
+  if (order === undefined || acknowledgementsOf(state).required === 0 || !isRuleOn(config, 'data-quorum')) return null;
+  return serversOf(state).find((server) => !order.includes(server)) ?? null;
+}
+
+/** The refusal if too few replicas would be left to acknowledge a write; null otherwise. */
+export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outcome | null {
+  const acknowledgements = acknowledgementsOf(state).required;
+  const left = order.length - 1;
+  if (leavingServer(state, order) === null || left >= acknowledgements) return null;
+  return { kind: 'tooFewAcknowledgers', acknowledgements, left };
+}
+
+/**
+ * The obstacle to a removal that would make commits wait, because the other replicas are behind; null otherwise. Records
+ * the position that they must reach.
+ */
+export function whyNotCaughtUp(state: State, request: PendingRequest): Outcome | null {
+  const { change, sinceMs } = request;
+  const server = change.kind === 'remove' ? leavingServer(state, afterChange(state, change).order) : null;
+  if (server === null) return null;
+  request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
+  hurry(state, serversOf(state), PROBE_MS);
+  return shortfall(state, server, request.mark);
+}
+
+/** Records the master's position, from its first report in which the leaving server acknowledges no more writes. */
+export function maybeMarkRemoval(state: State, leadership: Underway<Update>): Underway<Update> {
+  const { task, sinceMs } = leadership;
+  const server = leavingServer(state);
+  if (server === null) return leadership;
+  hurry(state, serversOf(state), PROBE_MS);
+  const report = masterReportSince(state, sinceMs);
+  if (task.mark !== undefined || report?.acknowledgers?.includes(server) !== false || report.position === null)
+    return leadership;
+  return { ...leadership, task: { ...task, mark: report.position } };
+}
+
+/** Why a planned removal cannot complete yet, or null. */
+export function whyNotRemovable(state: State, { task }: Underway<Update>): Outcome | null {
+  const [server, master] = [leavingServer(state), state.record.groupState?.master];
+  if (server === null || master === undefined) return null;
+  if (task.mark === undefined) return { kind: 'stillAcknowledging', server, master };
+  return shortfall(state, server, task.mark);
+}
+
+function shortfall(state: State, server: ServerId, mark: Position | null): Outcome | null {
+  const acknowledgements = acknowledgementsOf(state).required;
+  const staying = serversOf(state).filter((each) => each !== server && each !== state.record.groupState?.master);
+  const behind = staying.filter((each) => !has(state, each, mark));
+  if (staying.length - behind.length >= acknowledgements) return null;
+  return { kind: 'noDataQuorum', server, acknowledgements, behind };
+}
+
+function masterReportSince(state: State, sinceMs: number): ServerReport | null {
+  const { report = null, reportedAtMs = null } = masterHealth(state) ?? {};
+  return report?.role === 'master' && reportedAtMs !== null && reportedAtMs > sinceMs ? report : null;
 }

@@ -1,6 +1,7 @@
 // A harness for the core of a single monitor: a test feeds it inputs and inspects its effects. Also has builders for
 // records, reports and heartbeats.
 
+import type { Position } from '../../../sentinel/model/position.js';
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
 import { stepLiveness, type LivenessInput } from '../../../sentinel/links/liveness.js';
 import type { Action, ActionResult } from '../../../sentinel/model/action.js';
@@ -9,7 +10,7 @@ import type { Effect } from '../../../sentinel/model/effect.js';
 import { epoch, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
 import type { Heartbeat, Load, Message, View, Vote } from '../../../sentinel/model/message.js';
-import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
+import { healthyReport, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
 import type { State } from '../../../sentinel/state/state.js';
 import type { DurableRecord, GroupState } from '../../../sentinel/model/group-state.js';

@@ -268,7 +268,11 @@ export function forceAfterStaleRestart(world: World): void {
       ({ isUp, isHung, fault }) => isUp && !isHung && fault === null,
     );
     const [server] = notes.flatMap((note) => (note.kind === 'masterStale' ? (note.forceCandidate ?? []) : []));
-    if (server === undefined || !isAnswering || state.now - state.odownReportedAtMs < state.config.rebootAfterMs)
+    if (
+      server === undefined ||
+      !isAnswering ||
+      state.now - (state.odownReportedAtMs ?? state.now) < state.config.rebootAfterMs
+    )
       continue;
     return world.request(n, `force ${Math.round(world.now)}`, { kind: 'force', server });
   }

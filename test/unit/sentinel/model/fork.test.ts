@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { forkOf, type Fork } from '../../../../sentinel/model/position.js';
-import type { Ancestor, Position } from '../../../../sentinel/model/report.js';
+import { forkOf, type Fork, type Ancestor, type Position } from '../../../../sentinel/model/position.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 const fork = (lineage: string, offset: number, bytes: number): Fork => ({ lineage, offset, bytes });

@@ -1,6 +1,12 @@
 import { expect } from 'chai';
-import { confirmedPosition, completed, furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
-import { MAX_ANCESTORS } from '../../../../sentinel/model/report.js';
+import {
+  confirmedPosition,
+  completed,
+  furthest,
+  lagBehind,
+  reachIn,
+  MAX_ANCESTORS,
+} from '../../../../sentinel/model/position.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 const forked = at(150, 'h1', { lineage: 'h0', forkOffset: 100 });

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { forkOf, furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
-import type { Position } from '../../../../sentinel/model/report.js';
+import { forkOf, furthest, lagBehind, reachIn, type Position } from '../../../../sentinel/model/position.js';
 import { at } from '../../../kit/worlds/lab.js';
 
 /**

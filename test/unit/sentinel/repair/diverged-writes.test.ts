@@ -1,6 +1,7 @@
 import { expect } from 'chai';
+import type { Position } from '../../../../sentinel/model/position.js';
 import type { Input } from '../../../../sentinel/model/input.js';
-import type { Position, ServerReport } from '../../../../sentinel/model/report.js';
+import type { ServerReport } from '../../../../sentinel/model/report.js';
 import { Lab, M, S, at, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Server 5 is the master in the group state. It replaced server 6 at offset 1000. */
