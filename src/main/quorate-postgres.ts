@@ -120,13 +120,15 @@ async function serve(file: string, config: MonitorConfig): Promise<void> {
   await Promise.all(prepared.map(async ({ site }) => writeLogin(site, await passwordOf(site.login))));
   for (const [index, { site }] of prepared.entries())
     void keepPassfileCurrent(site, () => agents[index]?.upstream() ?? null, log);
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    process.on(signal, () => {
-      for (const agent of agents) agent.close();
-      timers.after(1000, () => process.exit(EXIT.ok));
-      void close().then(() => process.exit(EXIT.ok));
-    });
-  }
+  const exit = (): void => {
+    for (const agent of agents) agent.close();
+    timers.after(1000, () => process.exit(EXIT.ok));
+    void close().then(() => process.exit(EXIT.ok));
+  };
+  // As for the monitor, this signal announces a restart. The next agent takes the deadline over.
+  process.on('SIGUSR2', exit);
+  for (const signal of ['SIGTERM', 'SIGINT'] as const)
+    process.on(signal, () => void Promise.all(agents.map((agent) => agent.untilRelieved())).then(exit));
   log.info({ user: first.owner.name, servers: managed.map(({ site }) => site.server) }, 'started');
 }
 

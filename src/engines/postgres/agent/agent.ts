@@ -182,6 +182,11 @@ export class Agent {
     return { server, isStreaming: facts !== null && isStreaming(facts) };
   }
 
+  /** Await this before a stop. It takes at most the rest of the lease. */
+  untilRelieved(): Promise<void> {
+    return this.#guard.untilRelieved();
+  }
+
   /** Leaves the server running. */
   close(): void {
     this.#isClosed = true;

@@ -26,6 +26,7 @@ export class LeaseGuard {
   readonly #countdown: Countdown;
   readonly #file: string;
   readonly #inOrder = createMutex();
+  #onChange = (): void => undefined;
 
   constructor({ site, log, fence, suspend }: LeaseGuardOptions) {
     const succeeds = (work: () => Promise<unknown>) => () =>
@@ -38,7 +39,10 @@ export class LeaseGuard {
       timers: site.timers,
       ask: succeeds(fence),
       suspend: succeeds(suspend),
-      onExpired: (method) => log.warn({ server: site.server, method }, 'the lease was not renewed: writes are stopped'),
+      onExpired: (method) => {
+        log.warn({ server: site.server, method }, 'the lease was not renewed: writes are stopped');
+        this.#onChange();
+      },
     });
     if (existsSync(this.#file)) this.#countdown.set(inherited(readOrEmpty(this.#file)));
   }
@@ -46,11 +50,18 @@ export class LeaseGuard {
   /** Throws unless the guard is bound to the deadline. Null disarms it. */
   async arm(deadline: Deadline | null): Promise<void> {
     this.#countdown.set(deadline);
-    if (deadline === null) return this.#inOrder(() => rm(this.#file, { force: true }));
+    if (deadline === null) return this.#inOrder(() => rm(this.#file, { force: true })).finally(this.#onChange);
     if (this.#countdown.hasExpired) throw new Error(TOO_LATE);
     // A slow or full disk must not cost the lease. The next agent then finds an earlier deadline.
     const text = `${deadline.askAtMs} ${deadline.suspendAtMs} ${hostNowMs()}\n`;
-    void this.#inOrder(() => writeFile(this.#file, text)).catch(() => undefined);
+    void this.#inOrder(() => writeFile(this.#file, text))
+      .catch(() => undefined)
+      .then(this.#onChange);
+  }
+
+  /** Resolves when the master does not depend on this guard alone: its monitor is seen alive, or its writes have stopped. */
+  untilRelieved(): Promise<void> {
+    return new Promise((resolve) => (this.#countdown.isRunning ? (this.#onChange = resolve) : resolve()));
   }
 
   /** A monitor that was stopped just before an unfence may send it after its lease has ended. */
