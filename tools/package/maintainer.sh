@@ -140,7 +140,8 @@ purge() {
   rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
   for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
-  rm -rf $CACHE /run/quorate-rights /run/quorate-members /var/lib/quorate-gate /var/lib/private/quorate-gate
+  rm -rf $CACHE /run/quorate-rights /run/quorate-members /run/quorate-block /run/private/quorate-block
+  rm -rf /var/lib/quorate-gate /var/lib/private/quorate-gate
   rmdir $STATE/lost-and-found/* $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*} 2> /dev/null || true
   for directory in /etc/quorate $STATE; do
     if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi

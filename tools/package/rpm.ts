@@ -55,6 +55,7 @@ ${scripts.join('\n')}
 /usr/bin/*
 /${HOME}
 /usr/lib/systemd/system/quorate*
+/usr/lib/systemd/system/nftables.service.d/*
 /usr/lib/systemd/system/multi-user.target.wants/*
 /usr/lib/sysusers.d/*
 /usr/share/bash-completion/completions/*
