@@ -92,7 +92,7 @@ export const MAX_CONCERNS = 16;
 export interface Safeguards {
   /** What would stop a master if its monitor died now. Absent: nothing. */
   readonly watchdog?: 'filter' | 'guard' | undefined;
-  /** Whether its next process starts closed. Absent if its port is not guarded. */
+  /** Whether its next process starts closed, also after a reboot. */
   readonly startsClosed?: boolean | undefined;
   /** Its next process does not start closed, but its own configuration makes it refuse writes. */
   readonly startsFenced?: true | undefined;

@@ -62,7 +62,7 @@ function stoppedMonitors(cluster: ClusterView): readonly Finding[] {
   return lossOf(cluster, 'monitor-down', (names, isOne) => ({
     kind: 'monitor-down',
     text: isOne ? `The monitor on ${names} is unreachable` : `The monitors on ${names} are unreachable`,
-    advice: 'The servers there respond. Start quorated there, and check that no firewall blocks its port.',
+    advice: 'A server there responds. Start quorated there, and check that no firewall blocks its port.',
   }));
 }
 

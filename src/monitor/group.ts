@@ -179,7 +179,10 @@ export class LedGroup implements Group {
   }
 
   prepareRestart(): boolean {
-    if (isReadyForRestart(this.#state)) return true;
+    // A guard that has just been restarted itself may still have the deadline of an earlier renewal.
+    const isRenewing = watchdogCommand(this.#state)?.kind === 'renew';
+    const isLagging = this.#options.watchdogs?.some((each) => each.kind === 'guard' && each.whyNotArmed() !== null);
+    if (isReadyForRestart(this.#state) && !(isRenewing && isLagging)) return true;
     this.feed({ kind: 'restarting' });
     return false;
   }
@@ -267,8 +270,11 @@ export class LedGroup implements Group {
   #withSafeguards(server: ServerId, result: ProbeResult): ProbeResult {
     if (result.kind !== 'answered' || hostOf(server) !== hostOf(this.#state.config.self)) return result;
     const { watchdogs = [], powerFence, fencer } = this.#options;
-    const startsClosed = fencer.startsClosed(server);
-    const startsFenced = startsClosed !== true && this.#servers.get(server)?.startsFenced?.() === true;
+    const engine = this.#servers.get(server);
+    // A closed port does not cover a Unix socket or a second port. Only the server's own files fence those.
+    const isBypassed = engine?.hasOtherListener?.() !== false && engine?.startsFenced?.() === false;
+    const startsClosed = fencer.startsClosed(server) && !isBypassed;
+    const startsFenced = !startsClosed && engine?.startsFenced?.() === true;
     const safeguards = {
       watchdog: result.role === 'master' ? armedAmong(watchdogs) : undefined,
       startsClosed,

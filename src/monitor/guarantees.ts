@@ -39,6 +39,8 @@ function neverTwoMasters({ snapshot, config, isInPod }: GuaranteeEvidence, kind:
   const master = masterSafeguards(snapshot);
   if (master === null) return unreported(snapshot);
   if (!kind.hasData) return inForce('The master must stop by itself when its lease ends.');
+  if (snapshot.servers.some(isUnattendedRival))
+    return unknown('Another server claims to be master, and its monitor is absent.', 'Start quorated on its host.');
   const stop = stopOf(snapshot, config, master);
   if (stop.is_in_force !== true || isInPod) return stop;
   const open = snapshot.servers
@@ -53,12 +55,20 @@ function neverTwoMasters({ snapshot, config, isInPod }: GuaranteeEvidence, kind:
       );
 }
 
+/** A former master is closed or blocked while its monitor is absent, unless somebody has opened it. */
+function isUnattendedRival({ role, views, localMonitor }: ServerSnapshot): boolean {
+  const isClaiming = views.some(({ view }) => view.role === 'master' && view.evidence === null);
+  return role === 'replica' && isClaiming && views.every(({ monitor }) => monitor !== localMonitor);
+}
+
 const WATCHDOG_ON = 'To switch it on: ts config set watchdog true';
 
 /** What keeps the master from accepting writes beside a successor. */
-function stopOf({ lease }: GroupSnapshot, { hasPowerFence }: GroupConfig, master: Safeguards): Verdict {
+function stopOf({ lease, writeStop }: GroupSnapshot, { hasPowerFence }: GroupConfig, master: Safeguards): Verdict {
   if (hasPowerFence === true) return inForce('A master that does not confirm its fence is powered off.');
   if (lease.isDisarmed === true) return inForce('The master is replaced only when it is known to have stopped.');
+  const isFenced = writeStop?.cause === 'no-lease' || writeStop?.cause === 'unfencing';
+  if (master.watchdog === undefined && isFenced) return inForce('The master is fenced until its watchdog is armed.');
   if (master.watchdog === undefined)
     return notInForce('The watchdog of the master is not armed.', 'For the cause: ts show server');
   const watchdog = master.watchdog === 'guard' ? 'A guard' : 'The packet filter';

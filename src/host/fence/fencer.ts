@@ -71,8 +71,8 @@ export interface Fencer {
   completeProbe(server: ServerId, result: ProbeResult): ProbeResult;
   /** Whether only this monitor can reach the server. */
   isBlocked(server: ServerId): boolean;
-  /** Whether the server's next process starts closed; undefined if its port is not guarded. */
-  startsClosed(server: ServerId): boolean | undefined;
+  /** Whether the server's next process starts closed, also after a reboot. */
+  startsClosed(server: ServerId): boolean;
   /** Waits for running actions. Fenced servers stay fenced. */
   close(): Promise<void>;
 }
@@ -137,18 +137,13 @@ export function createFencer(options: FencerOptions): Fencer {
       return withKillNotice(options, found, isBlocked ? blockedReport(server, result) : result);
     },
     isBlocked: (server) => options.portBlock.isBlocked(server),
-    startsClosed: (server) => startsClosed(options, server),
+    startsClosed: (server) => options.gate?.startsClosed(server) === true,
     close: async () => {
       await Promise.all([...fences.values()].map(({ queue }) => queue.close()));
       for (const fence of fences.values()) fence.cancelRenewal?.();
       fences.clear();
     },
   };
-}
-
-function startsClosed({ gate }: FencerOptions, server: ServerId): boolean | undefined {
-  const state = gate?.stateOf(server) ?? null;
-  return state === null ? undefined : state.kind !== 'unguarded';
 }
 
 const INSPECT_MS = 2000;

@@ -41,6 +41,8 @@ export class Gate {
   readonly #queue = new BatchQueue<GateRequest>('open', (kind, requests) => this.#send(kind, requests));
   /** The servers whose ports are to be guarded. Null until the program has reported on one. */
   readonly #states = new Map<ServerId, PortState | null>();
+  /** The servers whose ports were last reported to be guarded at the next boot too. */
+  readonly #lasting = new Set<ServerId>();
   /** The argument of a `retain` that has not succeeded yet. */
   #retaining: readonly ServerId[] | null = null;
   #isAvailable = false;
@@ -74,6 +76,11 @@ export class Gate {
   /** As last reported; null if the port is not to be guarded, or nothing is known yet. */
   stateOf(server: ServerId): PortState | null {
     return this.#states.get(server) ?? null;
+  }
+
+  /** Whether the server's next process starts closed, also after a reboot. */
+  startsClosed(server: ServerId): boolean {
+    return this.#lasting.has(server);
   }
 
   /** The state at some time after this call; null if the port is not to be guarded, or the request has failed. */
@@ -113,6 +120,9 @@ export class Gate {
     if (kind === 'guard') this.#noteFailure(outcomes);
     for (const [index, { server }] of requests.entries()) {
       const outcome = outcomes[index];
+      if (kind === 'guard' && outcome?.result === 'done' && !outcome.detail.endsWith(' until-boot'))
+        this.#lasting.add(server);
+      else if (kind !== 'open') this.#lasting.delete(server);
       const isReport = kind === 'guard' || (kind === 'open' && outcome?.result === 'done');
       if (isReport && outcome !== undefined && this.#states.has(server))
         this.#states.set(

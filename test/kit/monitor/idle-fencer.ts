@@ -13,7 +13,7 @@ export function idleFencer(): Fencer {
     unfence: done,
     inspect: () => Promise.resolve(null),
     completeProbe: (_server, result) => result,
-    startsClosed: () => undefined,
+    startsClosed: () => false,
     isBlocked: () => false,
     close: () => Promise.resolve(),
   };

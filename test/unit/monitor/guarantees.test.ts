@@ -12,13 +12,15 @@ interface Case {
   readonly replica?: Safeguards;
   /** Of the master, by its own monitor. Null: that monitor is absent. */
   readonly view?: Partial<View> | null;
+  /** Of the replica, by the master's monitor alone. */
+  readonly rival?: Partial<View>;
   readonly snapshot?: Partial<GroupSnapshot>;
   /** Of the master's host. */
   readonly loss?: HostLoss;
   readonly isInPod?: boolean;
 }
 
-function judge({ keys, master, replica, view, snapshot, loss, isInPod = false }: Case) {
+function judge({ keys, master, replica, view, rival, snapshot, loss, isInPod = false }: Case) {
   const safeguards: Safeguards = { watchdog: 'filter', startsClosed: true, ...master };
   const own = view === null ? [] : [{ monitor: M(5), view: sampleView({ safeguards, ...view }) }];
   const ofReplica = [
@@ -26,7 +28,12 @@ function judge({ keys, master, replica, view, snapshot, loss, isInPod = false }:
   ];
   const servers = [
     sampleServer({ views: [...own, { monitor: M(6), view: sampleView({ safeguards }) }] }),
-    sampleServer({ server: S(6), role: 'replica', views: ofReplica }),
+    sampleServer({
+      server: S(6),
+      role: 'replica',
+      views: rival ? [{ monitor: M(5), view: sampleView(rival) }] : ofReplica,
+      localMonitor: M(6),
+    }),
   ];
   const stays = { kind: 'masterStays', master: S(5), stop: null } as const;
   return guaranteesOf({
@@ -65,6 +72,13 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ['a power fence that fails', { keys: POWER, replica: { hasPowerFenceFailed: true } }, 'yes no yes'],
   ['a disarmed watchdog', { master: { watchdog: undefined }, snapshot: DISARMED, loss: FORCED }, 'yes no yes'],
   ['a watchdog that is off', { keys: { watchdog: false }, snapshot: DISARMED, loss: FORCED }, 'no no yes'],
+  [
+    'a fenced master',
+    { master: { watchdog: undefined }, snapshot: { writeStop: { cause: 'no-lease' } } },
+    'yes yes yes',
+  ],
+  ['a second master without its monitor', { rival: { role: 'master' } }, '? yes yes'],
+  ['the same behind a closed port', { rival: { role: 'master', evidence: 'silent' } }, 'yes yes yes'],
   ['a master with a guard', { master: { watchdog: 'guard' } }, 'yes yes yes'],
   ['a master without a gate', { master: { startsClosed: undefined } }, '? yes yes'],
   ['the same with a fenced start', { master: { startsClosed: undefined, startsFenced: true } }, 'yes yes yes'],
