@@ -60,7 +60,6 @@ for (const engine of ENGINES) {
     it('stays closed when nftables.service flushes the rules', async () => {
       for (const verb of ['restart', 'reload']) {
         await old.run(`systemctl ${verb} nftables`);
-        await old.until('nft list table inet quorate_gate', 10_000);
         await expectClosed(old);
       }
     });
@@ -71,6 +70,55 @@ for (const engine of ENGINES) {
       expect(await site.shownMaster()).not.to.equal(old);
       await expectOpen(old);
     });
+
+    it('is not shown to start closed while the unit that closes it at boot is masked', async () => {
+      const asked = site.other(old);
+      const isExposed = `ts status --json | grep 'does not start closed'`;
+      await asked.until(`! ${isExposed}`);
+      await old.run('systemctl mask quorate-close');
+      await asked.until(isExposed);
+      await old.run('systemctl unmask quorate-close');
+      await asked.until(`! ${isExposed}`);
+    });
+
+    it('stays blocked after a reload of the firewall, as a master whose monitor has died', async () => {
+      const master = await site.shownMaster();
+      await master.run(`systemctl start nftables; (echo flush ruleset; nft list ruleset) > saved.conf
+        systemctl mask --runtime quorated; systemctl kill --signal=KILL quorated`);
+      const asked = site.other(master);
+      await waitFor(
+        'another master',
+        async () => (await site.shownMaster(asked).catch(() => master)) !== master,
+        60_000,
+      );
+      for (const verb of ['reload', 'stop', 'start']) {
+        await master.run(`systemctl ${verb} nftables`);
+        await expectClosed(master);
+      }
+      await master.run('systemctl unmask --runtime quorated; systemctl start quorated');
+      await site.settle();
+      old = master;
+    });
+
+    it('is not blocked as a replica by rules that were saved while it was the master', async () => {
+      await old.run('cp /etc/nftables.conf stock.conf; cp saved.conf /etc/nftables.conf; systemctl reload nftables');
+      await expectOpen(old);
+      expect((await old.attempt('/usr/lib/quorate/bin/quorate-open')).output).to.include('has a saved copy');
+      await old.run('cp stock.conf /etc/nftables.conf; systemctl restart quorated');
+      await site.settle();
+    });
+
+    if (engine.name === 'postgresql')
+      it('is fenced for its Unix socket by an agent that is stopped after the monitor', async () => {
+        const master = await site.shownMaster();
+        await master.run(`systemctl mask --runtime quorated; systemctl kill --signal=KILL quorated
+          systemctl stop quorate-postgres`);
+        expect(await master.run('journalctl -u quorate-postgres -o cat -n 5')).to.include('writes are stopped');
+        await master.run('systemctl unmask --runtime quorated; systemctl start quorate-postgres quorated');
+        await site.settle();
+        // The remaining tests need a replica.
+        if ((await site.shownMaster()) === old) old = site.other(old);
+      });
 
     it('is opened by quorate-open if Node is broken, and stays open until its monitor runs again', async () => {
       const restart = `systemctl restart ${engine.unit}`;
