@@ -117,7 +117,9 @@ END
   systemctl --quiet disable quorated.service quorate-command@.service || true
   # The switchover needs the agents and the helpers, so they stop last.
   systemctl stop quorate-shutdown.service quorated.service || true
-  systemctl stop quorate-postgres.service 'quorate-command@*.service' 'quorate-*.socket' quorate-members.service || true
+  # A guard first fences a master that is left, for which it needs the helpers.
+  systemctl stop quorate-fence.service quorate-postgres.service 'quorate-command@*.service' || true
+  systemctl stop 'quorate-*.socket' quorate-members.service || true
   systemctl stop 'quorate-block@*.service' 'quorate-gate@*.service' quorate-close.service || true
   systemctl reset-failed 'quorate*' || true
 }
