@@ -102,11 +102,12 @@ function isSameRequest(a: Pick<Requester, 'epoch' | 'seq'>, b: Pick<Requester, '
 
 /** Handles a leader's request to act on the local server. A duplicate gets the original reply. */
 export function onActionRequest(state: State, from: MonitorId, request: ActionRequest): void {
-  const [{ accepted }, { epoch, seq, action }] = [state, request];
+  const [{ accepted, refused }, { epoch, seq, action }] = [state, request];
   if (accepted !== null && isSameRequest(accepted, request))
     return void (accepted.reply && send(state, from, accepted.reply));
+  if (refused !== null && isSameRequest(refused, request)) return send(state, from, refused);
   const refusal = whyNot(state, request);
-  if (refusal !== null) return send(state, from, { kind: 'actionRefused', epoch, seq, refusal });
+  if (refusal !== null) return send(state, from, (state.refused = { kind: 'actionRefused', epoch, seq, refusal }));
   if (lacksPlan(state, request)) return;
   state.accepted = { epoch, seq, reply: null };
   kernel.noteLeader(state, epoch);

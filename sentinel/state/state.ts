@@ -102,6 +102,8 @@ export class PolicyState {
   delegated: Delegated | null = null;
   /** The latest `actionRequest` that this monitor has accepted, with its reply; that is null while the action runs. */
   accepted: { readonly epoch: Epoch; readonly seq: number; reply: ActionReply | null } | null = null;
+  /** Its latest refusal of one. A retransmission gets it too, because the leader may have moved on. */
+  refused: ActionReply | null = null;
   /** Diverged writes that this monitor is saving, or failed to save. */
   readonly divergences = new Map<ServerId, Divergence>();
   readonly random: Random;

@@ -128,7 +128,9 @@ describe('a local monitor that a leader asks for an action', () => {
   it('keeps refusing even if a retransmission arrives in time, since the leader may have moved on', () => {
     const lab = localMonitor();
     expect(refusal(ask(lab, tooLate(lab)))).to.include('arrived too late');
-    expect(ask(lab.passHealthy(100)).wanted('performFor')).to.deep.equal([]);
+    const inTime = { withinMs: 60_000 };
+    expect(ask(lab.passHealthy(100), inTime).wanted('performFor')).to.deep.equal([]);
+    expect(ask(lab, { ...inTime, seq: 4 }).wanted('performFor')).to.have.length(1);
   });
 
   it("promises that leader's epoch", () => {
