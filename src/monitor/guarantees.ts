@@ -1,7 +1,7 @@
 // Decides from evidence which guarantees are in force for a group. What cannot be seen is unknown. The texts name no
 // group and no time, so that groups with the same cause share a line, which changes only when something happens.
 
-import type { Forecast, GroupSnapshot, HostLoss, Safeguards, ServerSnapshot } from '../../sentinel/index.js';
+import type { Forecast, GroupSnapshot, HostLoss, Safeguards, ServerSnapshot, View } from '../../sentinel/index.js';
 import { GUARANTEES, type GuaranteeDocument } from '../api/guarantee.js';
 import type { GroupConfig } from '../config/config.js';
 import type { LedKind } from '../engines/contract/engine-kind.js';
@@ -64,11 +64,11 @@ function isUnattendedRival({ role, views, localMonitor }: ServerSnapshot): boole
 const WATCHDOG_ON = 'To switch it on: ts config set watchdog true';
 
 /** What keeps the master from accepting writes beside a successor. */
-function stopOf({ lease, writeStop }: GroupSnapshot, { hasPowerFence }: GroupConfig, master: Safeguards): Verdict {
+function stopOf({ lease, servers }: GroupSnapshot, { hasPowerFence }: GroupConfig, master: Safeguards): Verdict {
   if (hasPowerFence === true) return inForce('A master that does not confirm its fence is powered off.');
   if (lease.isDisarmed === true) return inForce('The master is replaced only when it is known to have stopped.');
-  const isFenced = writeStop?.cause === 'no-lease' || writeStop?.cause === 'unfencing';
-  if (master.watchdog === undefined && isFenced) return inForce('The master is fenced until its watchdog is armed.');
+  if (master.watchdog === undefined && servers.some((each) => each.role === 'master' && isFenced(ownViewOf(each))))
+    return inForce('The master is fenced until its watchdog is armed.');
   if (master.watchdog === undefined)
     return notInForce('The watchdog of the master is not armed.', 'For the cause: ts show server');
   const watchdog = master.watchdog === 'guard' ? 'A guard' : 'The packet filter';
@@ -138,12 +138,20 @@ function masterSafeguards({ phase, servers }: GroupSnapshot): Safeguards | null 
   return phase !== 'stable' || master === undefined ? null : safeguardsOf(master);
 }
 
-/** The views include only the monitors that are present. */
-function safeguardsOf({ views, localMonitor, role }: ServerSnapshot): Safeguards | null {
-  const view = views.find(({ monitor }) => monitor === localMonitor)?.view;
-  const isCurrent =
-    view?.role === role && view.fault === null && [null, 'fenced', 'unfence-failed'].includes(view.evidence);
+function safeguardsOf(server: ServerSnapshot): Safeguards | null {
+  const view = ownViewOf(server);
+  const isCurrent = view?.role === server.role && view.fault === null && (view.evidence === null || isFenced(view));
   return isCurrent ? (view.safeguards ?? null) : null;
+}
+
+/** The views include only the monitors that are present. */
+function ownViewOf({ views, localMonitor }: ServerSnapshot): View | undefined {
+  return views.find(({ monitor }) => monitor === localMonitor)?.view;
+}
+
+/** By the server's own report. A master that has only lost its lease may still accept writes. */
+function isFenced(view: View | undefined): boolean {
+  return view?.evidence === 'fenced' || view?.evidence === 'unfence-failed';
 }
 
 function unreported({ phase, monitors, lease }: GroupSnapshot): Verdict {

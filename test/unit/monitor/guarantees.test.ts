@@ -72,10 +72,11 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   ['a power fence that fails', { keys: POWER, replica: { hasPowerFenceFailed: true } }, 'yes no yes'],
   ['a disarmed watchdog', { master: { watchdog: undefined }, snapshot: DISARMED, loss: FORCED }, 'yes no yes'],
   ['a watchdog that is off', { keys: { watchdog: false }, snapshot: DISARMED, loss: FORCED }, 'no no yes'],
+  ['a fenced master', { master: { watchdog: undefined }, view: { evidence: 'fenced' } }, 'yes yes yes'],
   [
-    'a fenced master',
+    'a master whose fence fails',
     { master: { watchdog: undefined }, snapshot: { writeStop: { cause: 'no-lease' } } },
-    'yes yes yes',
+    'no yes yes',
   ],
   ['a second master without its monitor', { rival: { role: 'master' } }, '? yes yes'],
   ['the same behind a closed port', { rival: { role: 'master', evidence: 'silent' } }, 'yes yes yes'],
