@@ -164,6 +164,10 @@ describe('the gate', () => {
     expect(readFileSync(at('ports'), 'utf8').match(/^port /gm)).to.have.length(MANY.length + 1);
   });
 
+  it('is not said to last beyond the next boot without the unit that restores it', () => {
+    expect([gate.stateOf(SERVER)?.kind, gate.startsClosed(SERVER)]).to.deep.equal(['open', false]);
+  });
+
   it('is removed by quorate-open, with the blocks and the watchdog, and is not restored at boot', async () => {
     await restartServer();
     const block = `printf 'block ${SERVER}\\nrenew ${SERVER} 1\\n' | ${join(ROOT, 'bin/quorate-block')}`;

@@ -227,6 +227,21 @@ describe('a port block', function () {
       expect(await reaches(wire.far, '10.99.0.1', SOON_MS)).to.equal(true);
     });
 
+    it('is restored from its record, even while a request hangs, and is left alone if that is incomplete', async () => {
+      await writeFile(at('allowed'), `server ${server}\n`);
+      const program = openOn(wire.near, at('allowed'), at('leases'));
+      const restore = [...launcherFor('quorate-block').command, '--restore', at('leases')];
+      for (const [leaseMs, expected] of [[60_000, EVERYBODY] as const, [0, []] as const]) {
+        await program.ask(`renew ${server} ${uptimeAfter(leaseMs)}`, 20_000);
+        await wire.run(wire.near, ['nft', 'flush', 'ruleset']);
+        await wire.run(wire.near, ['flock', '--shared', at('leases'), ...restore]);
+        await expectReachedBy('10.99.0.1', expected);
+      }
+      await writeFile(at('leases'), '');
+      await wire.run(wire.near, ['sh', '-c', '! "$@"', 'sh', ...restore]);
+      await expectReachedBy('10.99.0.1', []);
+    });
+
     it('never lets a client get the reply that it has held back', async () => {
       const follow = await start();
       const write = ['bash', '-c', `${CONNECT}; echo BLPOP list 0 >&3; timeout 20 head -n 1 <&3`];

@@ -182,7 +182,7 @@ export class Agent {
     return { server, isStreaming: facts !== null && isStreaming(facts) };
   }
 
-  /** Await this before a stop. It takes at most the rest of the lease. */
+  /** Await this before a stop. It takes the rest of the lease, or longer while the master cannot be stopped. */
   untilRelieved(): Promise<void> {
     return this.#guard.untilRelieved();
   }
