@@ -5,6 +5,7 @@ import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
 const DATA = '/var/lib/postgresql/15/main';
+const CLOSE_DROP_INS = '/etc/systemd/system/quorate-close.service.d';
 
 /** `stock` undoes what makes the server start fenced. `isWritable` is for the local server. */
 const ENGINES = [
@@ -48,6 +49,7 @@ for (const engine of ENGINES) {
     it('is closed after the boot of a replaced master, while its monitor does not start', async () => {
       old = await site.shownMaster();
       await old.run(`systemctl disable quorated; systemctl kill --signal=STOP quorated quorate-postgres || true
+        mkdir ${CLOSE_DROP_INS}; printf '[Service]\\nExecStartPre=sleep 3\\n' > ${CLOSE_DROP_INS}/slow.conf
         ${engine.stock}; sync`);
       await old.powerOff();
       const asked = site.other(old);
@@ -55,6 +57,11 @@ for (const engine of ENGINES) {
       await old.powerOn();
       await old.until(engine.isWritable);
       await expectClosed(old);
+      // A client that had connected in between would have stayed connected.
+      const timeOf = async (unit: string, event: string) =>
+        Number(await old.run(`systemctl show --value --property=${event}TimestampMonotonic ${unit}`));
+      expect(await timeOf('quorate-close', 'ActiveEnter')).to.be.within(1, await timeOf(engine.unit, 'InactiveExit'));
+      await old.run(`rm -r ${CLOSE_DROP_INS}; systemctl daemon-reload`);
     });
 
     it('stays closed when nftables.service flushes the rules', async () => {
