@@ -43,7 +43,7 @@ export class GuardLink {
     return {
       arm: (deadline, onLost) => {
         this.#listeners.set(server, onLost);
-        return this.#send(server, deadline && { deadline, refusal: refusal() });
+        return this.#send(server, { deadline, refusal: refusal() });
       },
     };
   }
@@ -58,20 +58,20 @@ export class GuardLink {
     return failure;
   }
 
-  async #send(server: string, lease: GuardRequest['lease']): Promise<string | null> {
+  async #send(server: string, order: GuardRequest['order']): Promise<string | null> {
     const socket = await (this.#connection ??= this.#connect());
-    if (typeof socket !== 'string') return this.#ask(socket, server, lease);
+    if (typeof socket !== 'string') return this.#ask(socket, server, order);
     this.#connection = null;
     return socket;
   }
 
-  #ask(socket: Socket, server: string, lease: GuardRequest['lease']): Promise<string | null> {
+  #ask(socket: Socket, server: string, order: GuardRequest['order']): Promise<string | null> {
     if (!socket.writable) return Promise.resolve(EXITED);
     // A guard that hangs must not fill the monitor's memory.
     if (socket.writableLength > MAX_WAITING_BYTES) return Promise.resolve(SILENT);
     const id = ++this.#lastId;
     const work = new Promise<string | null>((resolve) => void this.#waiting.set(id, resolve));
-    socket.write(`${JSON.stringify({ id, server, lease } satisfies GuardRequest)}\n`);
+    socket.write(`${JSON.stringify({ id, server, order } satisfies GuardRequest)}\n`);
     return within({ timers: this.#options.timers, timeoutMs: REQUEST_MS, work, onTimeout: () => SILENT }).finally(
       () => void this.#waiting.delete(id),
     );

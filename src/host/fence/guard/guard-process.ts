@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { Countdown, TOO_LATE, type Refusal } from '../../../engines/contract/guard.js';
+import { createMutex } from '../../../platform/mutex.js';
 import type { LineCoprocess } from '../../../platform/processes/coprocess.js';
 import { readProcStat } from '../../../platform/processes/proc-stat.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
@@ -26,6 +27,7 @@ export class GuardProcess {
   readonly #options: GuardProcessOptions;
   readonly #servers = new Map<string, GuardedServer>();
   readonly #monitors = new Set<Socket>();
+  readonly #inTurn = createMutex();
   #cancelWatch: Cancel | null = null;
 
   constructor(options: GuardProcessOptions) {
@@ -50,16 +52,21 @@ export class GuardProcess {
   }
 
   /** The deadline is set even if the request fails: the server may still be willing to refuse writes. */
-  async #execute({ server, lease }: GuardRequest): Promise<string | null> {
-    if (lease === null) {
+  async #execute({ server, order }: GuardRequest): Promise<string | null> {
+    if (order === null) {
       this.#servers.get(server)?.countdown.set(null);
       this.#servers.delete(server);
       return null;
     }
-    const guarded = this.#servers.get(server) ?? new GuardedServer(server, lease.refusal, this.#options);
+    const guarded = this.#servers.get(server) ?? new GuardedServer(server, order.refusal, this.#options);
     this.#servers.set(server, guarded);
-    guarded.refusal = lease.refusal;
-    guarded.countdown.set(lease.deadline);
+    guarded.refusal = order.refusal;
+    guarded.countdown.set(order.deadline);
+    if (order.deadline === null) {
+      // A failover would wait for this search. One runs at a time, so that no renewal waits for many.
+      if (order.refusal.processId > 0) void this.#inTurn(() => guarded.identify());
+      return null;
+    }
     const obstacle = await guarded.identify();
     if (obstacle !== null) return `quorate-fence could not suspend it: ${obstacle}`;
     return guarded.countdown.hasExpired ? TOO_LATE : null;
@@ -68,7 +75,8 @@ export class GuardProcess {
   /** The monitor may have unfenced a new process since its last renewal. Any later one starts fenced, and stays so. */
   async #onClose(socket: Socket): Promise<void> {
     this.#monitors.delete(socket);
-    await Promise.all([...this.#servers.values()].map((guarded) => guarded.identify()));
+    const armed = [...this.#servers.values()].filter(({ countdown }) => countdown.isRunning);
+    await Promise.all(armed.map((guarded) => guarded.identify()));
     this.#watch();
   }
 
@@ -92,6 +100,8 @@ class GuardedServer {
   readonly #options: GuardProcessOptions;
   /** The process that was last seen to listen at the server's address. Its start time is null if /proc hides it. */
   #process: { readonly pid: number; readonly startTicks: number | null } | null = null;
+  /** What the server had reported at that time. A process that has been replaced may linger, as a zombie does. */
+  #reportedId = 0;
   #isAbsent = false;
   #search: Promise<string | null> | null = null;
 
@@ -114,7 +124,7 @@ class GuardedServer {
 
   /** Finds the server's current process. Resolves with null if that can be suspended, and otherwise with the reason. */
   identify(): Promise<string | null> {
-    if (this.#isAlive()) return Promise.resolve(null);
+    if (this.#isAlive() && this.#reportedId === this.refusal.processId) return Promise.resolve(null);
     return (this.#search ??= this.#find().finally(() => void (this.#search = null)));
   }
 
@@ -135,6 +145,7 @@ class GuardedServer {
     const { isDone, detail } = isReported ? { isDone: true, detail: String(processId) } : await this.#ask('find');
     const pid = Number(detail);
     this.#process = isDone ? { pid, startTicks: readProcStat(pid)?.startTicks ?? null } : null;
+    this.#reportedId = processId;
     this.#isAbsent = detail === NOT_LISTENING;
     return isDone ? null : detail;
   }
