@@ -75,9 +75,16 @@ describe('a PostgreSQL master on a host without a packet filter', () => {
 
   it('is fenced by the same deadline if its agent restarts meanwhile', () =>
     loseMonitor('SIGKILL', async () => {
-      await agent().stop(3000);
+      agent().kill('SIGUSR2');
+      await agent().ended();
       await agent().restart();
     }));
+
+  it('is fenced by an agent that is told to stop meanwhile', async () => {
+    await loseMonitor('SIGKILL', () => agent().kill('SIGTERM'));
+    await agent().ended();
+    await agent().restart();
+  });
 
   it('fails no write if its monitor or its agent restarts', () =>
     pair.expectNoFailedWrite(async () => {
