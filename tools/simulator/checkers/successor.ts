@@ -69,7 +69,7 @@ export function watchSuccessors(cluster: Cluster): Observer {
       if (effect.kind === 'event' && effect.event.kind === 'serverUnfenced')
         unfenceAttempts.delete(effect.event.server);
     },
-    onWrite: ({ id, lineages, position }) => void tenures.set(id, { lineages, offset: position.offset }),
+    ...trackTenures(tenures),
     onDelivered: (to, from, message) => {
       decisions.onDelivered?.(to, from, message);
       const isStillAbsent = isLinkMessage(message) && isAbsent(cluster, to, heardAtMs.get(to)?.get(from) ?? 0);
@@ -87,6 +87,18 @@ export function watchSuccessors(cluster: Cluster): Observer {
           { voter: from, highWaterMark: isSameTenure ? message.highWaterMark : null },
         ],
       });
+    },
+  };
+}
+
+/** A master may be lost before its first write. Its successor must then have the writes that it was promoted with. */
+function trackTenures(tenures: Map<ServerId, Tenure>): Observer {
+  const note = ({ id, lineages, position }: ModelServer): void =>
+    void tenures.set(id, { lineages, offset: position.offset });
+  return {
+    onWrite: note,
+    onAction: (server, { kind }, by) => {
+      if (kind === 'promote' && by.state?.record.groupState?.target === server.id) note(server);
     },
   };
 }
@@ -169,7 +181,7 @@ interface Votes {
   readonly highWaterMarks: readonly { readonly voter: MonitorId; readonly highWaterMark: Position | null }[];
 }
 
-/** A server's stream as of its latest write. */
+/** A server's stream as of its promotion or its latest write. */
 interface Tenure {
   readonly lineages: Segments;
   readonly offset: number;

@@ -194,6 +194,20 @@ describe('the successor checker', () => {
     watch.onEffect?.(world.host(7), choice(7));
     expect(() => watch.onEffect?.(world.host(6), choice(6))).to.throw('10.0.0.7:6379 has more writes');
   });
+
+  it('detects that choice after the loss of a master that has accepted no write itself', () => {
+    let watch: Observer = {};
+    const world = healthyWorld([(cluster) => (watch = watchSuccessors(cluster))]);
+    world.server(6).lagBytes = 300;
+    world.write(world.server(5), 500);
+    world.run(3000);
+    world.killServer(5);
+    world.runUntil('a new master', () => world.server(7).isWritable);
+    world.server(5).restart('before');
+    world.run(5000);
+    const plan = groupStateOf({ epoch: E(9), master: S(7), phase: 'promoting', target: S(6) });
+    expect(() => watch.onEffect?.(world.host(6), writeOf(plan))).to.throw('10.0.0.5:6379 has more writes');
+  });
 });
 
 describe('the needless failover checker', () => {
