@@ -7,7 +7,7 @@ import { watchFeatureLevel } from './checkers/feature-level.js';
 import { watchFixedMaster } from './checkers/fixed-master.js';
 import { watchAnnouncements } from './checkers/announcements.js';
 import { watchDurability } from './checkers/durability.js';
-import { baseTimeoutMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
+import { baseTimeoutMs, extraAbstentionMs, recoveryTimeoutMs, recoveredMaster } from './checkers/recovery.js';
 import { watchLastCopies } from './checkers/last-copy.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/leases.js';
@@ -80,7 +80,7 @@ export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResu
   try {
     runFaults(world, runs, scenario.faults);
     faultsEndMs = world.now;
-    awaitRecovery(world, runs);
+    awaitRecovery(world, runs, grownLeaseMs(runs, scenario.faults));
     if (persistentFault !== null && canReplace(world)) {
       outageMs = runPersistentFault(world, persistentFault);
       for (const run of runs) repair(run.world);
@@ -236,9 +236,15 @@ function slowProbeMs({ conditions: { delayMs, jitterMs } }: PersistentFault): nu
   return 8 * (delayMs + jitterMs);
 }
 
-/** Waits for all groups to recover, each within its own timeout. `lateAnswerMs` extends the timeouts. */
-function awaitRecovery(first: World, runs: readonly Run[], lateAnswerMs = 0): void {
-  let waiting = runs.map((run) => ({ run, hasRecovered: watchRecovery(run, lateAnswerMs) }));
+/** The abstention of restarted voters, as far as the slowest link explains it: by the time of eight messages at most. */
+function grownLeaseMs(runs: readonly Run[], faults: Scenario['faults']): number {
+  const slowestMs = Math.max(0, ...faults.map(({ fault }) => (fault.kind === 'slowLink' ? fault.ms : 0)));
+  return Math.min(8 * slowestMs, Math.max(...runs.map(({ world }) => extraAbstentionMs(world))));
+}
+
+/** Waits for all groups to recover, each within its own timeout. `extraMs` extends the timeouts. */
+function awaitRecovery(first: World, runs: readonly Run[], extraMs: number): void {
+  let waiting = runs.map((run) => ({ run, hasRecovered: watchRecovery(run, extraMs) }));
   for (;;) {
     waiting = waiting.filter(({ hasRecovered }) => !hasRecovered());
     if (waiting.length === 0) return;
@@ -253,14 +259,14 @@ function awaitRecovery(first: World, runs: readonly Run[], lateAnswerMs = 0): vo
 }
 
 /** The returned function throws once the timeout has passed. */
-function watchRecovery({ world, ledger, counts }: Run, lateAnswerMs: number): () => boolean {
+function watchRecovery({ world, ledger, counts }: Run, extraMs: number): () => boolean {
   const beganMs = world.now;
   const baseMs = baseTimeoutMs(world);
   let timeoutMs = 0;
   return () => {
     const master = recoveredMaster(world);
     if (master === null) {
-      timeoutMs = Math.max(timeoutMs, recoveryTimeoutMs(world, ledger.hasEmptyRestart) + lateAnswerMs);
+      timeoutMs = Math.max(timeoutMs, recoveryTimeoutMs(world, ledger.hasEmptyRestart) + extraMs);
       if (world.now - beganMs < timeoutMs) return false;
       throw new Violation('recovery', `not recovered within ${timeoutMs} ms\n${summaryOf(world)}`);
     }

@@ -111,6 +111,8 @@ describe('a simulated world', () => {
     [830_001_059, MIXED, 'the only peer sends one impossible epoch, and is then cut off'],
     [830_001_735, MIXED, 'a voter withdraws as it acknowledges a heartbeat, and the withdrawal is lost'],
     [1_957_562_502, MIXED, 'a monitor that has lost its disk dies again before it has stored the group state'],
+    [43_008_554, MIXED, 'a monitor restarts soon after a slow link has lengthened the lease'],
+    [43_009_933, MIXED, 'a master is lost before its first write, and only drained hosts have its data'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
@@ -123,6 +125,20 @@ describe('a simulated world', () => {
 
   it('violates no rule when a monitor hears from its peers that the replicas follow a new master', () => {
     expectNoViolation(8, MIXED);
+  });
+
+  it('waits out a lease that a slow link has lengthened, if the master and its monitor restart @long', () => {
+    const faults = [
+      { fault: { kind: 'slowLink', n: 5, m: 6, ms: 3000 }, thenMs: 60_000 },
+      { fault: { kind: 'heal' }, thenMs: 100 },
+      { fault: { kind: 'killMonitor', n: 5 }, thenMs: 0 },
+      { fault: { kind: 'killServer', n: 5 }, thenMs: 0 },
+      { fault: { kind: 'restartEmpty', n: 5 }, thenMs: 0 },
+    ] as const;
+    const scenario = drawScenario(43_008_554, { ...ANY_WORLD, ...MIXED });
+    const { violation, failovers, excused } = runSeed({ ...scenario, faults, persistentFault: null });
+    expect({ violation, failovers }).to.deep.equal({ violation: null, failovers: 1 });
+    expect(excused).to.have.keys('recovery/extended-timeout');
   });
 
   it('is deterministic', () => {

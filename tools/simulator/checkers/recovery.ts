@@ -50,6 +50,18 @@ export function baseTimeoutMs(cluster: Cluster): number {
   return 6000 + 2 * downAfterMs + 2 * leaseMs;
 }
 
+/**
+ * How much longer than its configured lease a restarted voter must still abstain. A lease grows on slow links, and the
+ * voter may have promised the length that its disk records.
+ */
+export function extraAbstentionMs(cluster: Cluster): number {
+  const extras = [...cluster.hosts.values()].map(({ monitor, startedAtMs, disk, clock }) => {
+    const grownMs = (disk?.longestLeaseMs ?? 0) / clock.rate - cluster.configOf(monitor).lease.lengthMs;
+    return startedAtMs + grownMs - cluster.scheduler.now;
+  });
+  return Math.max(0, ...extras);
+}
+
 /** Whether the master is responding, but cannot prove after a restart that it has its data, and has no successor. */
 function masterLooksEmpty(cluster: Cluster, snapshots: readonly GroupSnapshot[]): boolean {
   return snapshots.some(({ master, notes, servers }) => {
