@@ -57,7 +57,8 @@ export const WIPE = `
   systemctl stop redis-server redis-sentinel 'quorate*'
   systemctl disable --quiet quorated 2> /dev/null || true
   systemctl reset-failed
+  if command -v ts > /dev/null; then /usr/lib/quorate/bin/quorate-open; fi
   nft flush ruleset
-  rm -rf /etc/redis /etc/quorate/* /var/lib/quorate/* /var/lib/quorate-gate/* /var/lib/redis/* /var/log/redis/*
+  rm -rf /etc/redis /etc/quorate/* /var/lib/quorate/* /var/lib/redis/* /var/log/redis/*
   cp -a stock-redis /etc/redis
   systemctl start redis-server`;
