@@ -115,6 +115,23 @@ for (const engine of ENGINES) {
       await site.settle();
     });
 
+    if (engine.name === 'redis-server')
+      it('joins again by the advice of ts join, as a former master that has lost the files of its monitor', async () => {
+        const lost = await site.shownMaster();
+        await lost.run(`systemctl mask --runtime quorated; systemctl kill --signal=KILL quorated
+          systemctl stop quorated; systemctl unmask --runtime quorated; rm -r /etc/quorate/quorate.yaml /var/lib/quorate/*`);
+        const asked = site.other(lost);
+        await waitFor('another master', async () => (await site.shownMaster(asked).catch(() => lost)) !== lost, 60_000);
+        await asked.until(`ts remove host ${lost.address} --force`);
+        const command = await asked.run("ts invite | grep -o 'ts join .*' | head -n 1");
+        const join = `${command.trim()} --yes --replace-data`;
+        const { output } = await lost.attempt(join);
+        expect(output).to.include('An earlier monitor may have closed ports');
+        await lost.run(`${/\S+quorate-open/.exec(output)?.[0]}; ${join}`);
+        await site.settle();
+        old = lost;
+      });
+
     if (engine.name === 'postgresql')
       it('is fenced for its Unix socket by an agent that is stopped after the monitor', async () => {
         const master = await site.shownMaster();

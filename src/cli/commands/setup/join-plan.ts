@@ -159,7 +159,7 @@ function matchServers(led: MonitorConfig['groups'], found: readonly LocalServer[
   if (matches.length > 0) return new Map(matches);
   const wanted = led.map(({ name, engine }) => `${name} (${engine})`).join(', ');
   throw new AppError('E_SETUP', `found no running server for ${wanted || 'any group'} on this host`, {
-    hint: 'Nothing was changed. Install and start it, or name its configuration file with --server-config. To vote without a server, add --arbiter.',
+    hint: `Nothing was changed. Install and start it, or name its configuration file with --server-config. To vote without a server, add --arbiter.${earlierMonitorAdvice()}`,
   });
 }
 
@@ -170,6 +170,15 @@ function withServers({ hosts, servers }: Members, own: ReadonlyMap<string, strin
     return [name, [...others, own.get(name) ?? []].flat()] as const;
   });
   return { hosts, servers: Object.fromEntries(lists) };
+}
+
+/** Exists from the first start of a monitor until `quorate-open`. Must match conf/systemd/quorate-gate@.service. */
+const GUARDED_PORTS = '/var/lib/quorate-gate/ports';
+
+/** A line for the hint about a server that cannot be reached; empty if no monitor has run on this host. */
+function earlierMonitorAdvice(): string {
+  const advice = "If no client uses this host's servers, open their ports with: /usr/lib/quorate/bin/quorate-open";
+  return existsSync(GUARDED_PORTS) ? `\nAn earlier monitor may have closed ports of this host. ${advice}` : '';
 }
 
 interface PortTest {
@@ -196,7 +205,8 @@ async function requirePorts({ config, inviter, other, isNew }: PortTest): Promis
   const problems = [...(await Promise.all(outgoing)).flat(), ...incoming];
   if (problems.length === 0) return;
   const ports = [...new Set([...portsAt(other), ...portsAt(address)])].join(', ');
+  const advice = isNew && closed.length > 0 ? earlierMonitorAdvice() : '';
   throw new AppError('E_UNREACHABLE', problems.join('\n'), {
-    hint: `Nothing was changed. Open the TCP ports ${ports} between all hosts, and repeat the command.`,
+    hint: `Nothing was changed. Open the TCP ports ${ports} between all hosts, and repeat the command.${advice}`,
   });
 }
