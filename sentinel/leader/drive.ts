@@ -2,6 +2,7 @@
 
 import type { Action, ActionResult } from '../model/action.js';
 import { promiseMs } from '../model/config.js';
+import { isAtRest } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import type { AbortCause } from '../model/request.js';
 import { haveVotersChanged, isCommitted, isMember, kernel, serversOf, whyMuted } from '../kernel/index.js';
@@ -58,13 +59,13 @@ function dueEvent(state: State): LeadershipEvent | null {
 }
 
 /**
- * Whether this monitor must stop leading. A leader at rest also stops when its own last write removed it from the
- * group, or left a membership change unfinished: the master's local monitor would defer to it instead of resuming that.
+ * Whether this monitor must stop leading. A leader without a task also stops when it is no longer a member, or when a
+ * change is unfinished: the monitors that could finish the change would defer to the leader.
  */
 function isDeposed(state: State, { epoch, state: name }: Leadership & { readonly epoch: number }): boolean {
   const { promised, groupState } = state.record;
   if (promised > epoch || whyMuted(state) !== null) return true;
-  return name === 'leading' && (!isMember(state, state.config.self) || (groupState?.next ?? null) !== null);
+  return name === 'leading' && (!isMember(state, state.config.self) || (groupState !== null && !isAtRest(groupState)));
 }
 
 function whileLooking(state: State, leadership: Looking): LeadershipEvent | null {
@@ -151,13 +152,9 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
  * another membership change only after that lease expires. A restarted voter waits for the longest on its disk.
  */
 function recordingMs(state: State, leadership: Underway): number {
-  return 3 * writeMs(state) + (isChangingMembers(leadership) ? longestLeaseMs(state) : 0);
-}
-
-function longestLeaseMs(state: State): number {
-  const { config, record, peers } = state;
-  const reported = [...peers.values()].map(({ heartbeat }) => heartbeat?.longestLeaseMs ?? 0);
-  return Math.min(maxLengthMs(config), Math.max(promiseMs(config), record.longestLeaseMs, ...reported));
+  const reported = [...state.peers.values()].map(({ heartbeat }) => heartbeat?.longestLeaseMs ?? 0);
+  const leaseMs = Math.max(promiseMs(state.config), state.record.longestLeaseMs, ...reported);
+  return 3 * writeMs(state) + (isChangingMembers(leadership) ? Math.min(maxLengthMs(state.config), leaseMs) : 0);
 }
 
 /** The gap between probes that run back to back, unless other work is waiting. */

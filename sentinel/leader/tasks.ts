@@ -20,6 +20,7 @@ import type {
 import { emitEvent, healthOf, masterHealth, positionOf, type State } from '../state/state.js';
 import { currentPause, unchangedPause } from '../maintenance/restrictions.js';
 import { afterChange } from '../members/membership.js';
+import { candidateStepMs, leaderTimeoutMs } from '../links/pace.js';
 import { leavingServer } from '../synchronous/acknowledgements.js';
 import { masterDown, noReplica } from '../successor/force.js';
 import { isRefusing } from '../successor/selection.js';
@@ -80,7 +81,9 @@ export function begin(state: State, { epoch, trail }: Term, task: Task): Underwa
 
 function beginOrRest(state: State, term: Term, task: Task | null): Leadership {
   if (task !== null) return begin(state, term, task);
-  state.standDownUntilMs = state.now + state.periods.retryMs;
+  // Another voter may be able to finish a change that this leader cannot, so each of them gets a turn first.
+  const turnsMs = leaderTimeoutMs(state) + currentVoters(state).length * candidateStepMs(state);
+  state.standDownUntilMs = state.now + Math.max(state.periods.retryMs, state.record.groupState?.target ? turnsMs : 0);
   return { state: 'leading', epoch: term.epoch, sinceMs: state.now };
 }
 
