@@ -255,12 +255,16 @@ function reportNoSuccessor(state: State, leadership: Looking): void {
   emitEvent(state, { kind: 'noSuccessor' });
 }
 
-/** After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. */
-export function backoffAfterDefeatMs(state: State, { votes }: Campaigning): number {
+/**
+ * After a split vote, rivals retry in address order, far enough apart that each hears from its predecessor. The wait in
+ * the campaign order follows the backoff, and could bring them together again, so it is taken off.
+ */
+export function backoffAfterDefeatMs(state: State, { votes, intent }: Campaigning): number {
   const rivals = [...votes.values()].map(({ refusal }) => (refusal?.kind === 'epochPromised' ? refusal.to : null));
   const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
   const stepMs = candidateStepMs(state);
-  return leaderTimeoutMs(state) + 2 * ahead * stepMs + roll(state.random, stepMs);
+  const place = intent.kind === 'request' ? 0 : Math.max(0, placeInLine(state, intent.kind));
+  return leaderTimeoutMs(state) + (2 * ahead - place) * stepMs + roll(state.random, stepMs);
 }
 
 /**
