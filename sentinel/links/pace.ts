@@ -180,9 +180,10 @@ export function positionWaitMs(state: State): number {
   return state.periods.positionWaitMs + 2 * slowestMs + state.liveness.load.backlogMs;
 }
 
-/** Allows for several sequential round trips. */
+/** Allows for several sequential round trips. A retried unfence gets longer, because it waits behind the earlier ones. */
 export function actionTimeoutMs(state: State, server: ServerId): number {
-  return Math.round(state.config.actionTimeoutMs + 6 * usualMs(state, server));
+  const failures = isLocalServer(state, server) ? (state.tenure.unfenceFailures?.count ?? 0) : 0;
+  return Math.round(state.config.actionTimeoutMs * 2 ** Math.min(2, failures) + 6 * usualMs(state, server));
 }
 
 /** How long a switchover waits for its successor: the time that writes may wait, and the responses of both servers. */
