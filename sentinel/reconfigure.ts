@@ -2,14 +2,13 @@
 // monitors having the same ones; README.md explains why none does.
 
 import { periodsOf, promiseMs, type CoreConfig } from './model/config.js';
-import type { MonitorId } from './model/ids.js';
 import type { InputOf } from './model/input.js';
-import { isEnough, kernel, localServer } from './kernel/index.js';
+import { kernel, localServer } from './kernel/index.js';
 import { VirtualAddressHold } from './state/master.js';
 import type { State } from './state/state.js';
 import { startTimer } from './state/timers.js';
 import { enrol } from './links/liveness.js';
-import { leaseInUse } from './lease/lease.js';
+import { canBeGranted, leaseInUse } from './lease/lease.js';
 
 export function onReconfigured(state: State, input: InputOf<'reconfigured'>): void {
   const before = state.config;
@@ -30,15 +29,12 @@ export function onReconfigured(state: State, input: InputOf<'reconfigured'>): vo
 
 /**
  * The periods of a longer lease would fence the master at once, because the current lease ends sooner than they allow.
- * So they apply only when a majority has granted the longer lease, or when no server depends on the shorter one.
+ * So they apply only when more than half of the longer lease is held and can be renewed, or when no server depends on the shorter one.
  */
 export function maybeAdoptLongerLease(state: State): void {
   const { config, lease, leaseLength, now, fence } = state;
   if (leaseLength.shorter === null) return;
-  const { lengthMs } = config.lease;
-  const grants = (voter: MonitorId): boolean =>
-    voter === config.self || (lease.grants.get(voter)?.lengthMs ?? 0) >= lengthMs;
-  const isHeld = lease.heldUntilMs - now > lengthMs / 2 && isEnough(state, grants);
+  const isHeld = lease.heldUntilMs - now > config.lease.lengthMs / 2 && canBeGranted(state);
   const isIdle = lease.heldUntilMs <= now && (fence.state === 'fenced' || localServer(state) === null);
   if (!isHeld && !isIdle) return startTimer(state, 'longerLease');
   leaseLength.shorter = null;

@@ -62,11 +62,7 @@ function isLockedOut({ fault, report, isDown, unansweredSinceMs }: ServerHealth)
 
 /** The lease request for heartbeat `seq`. Call it only if `mayRequest`. */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
-  // A raised length is asked for only when enough voters have recorded it, and so can grant it.
-  const isReady = (voter: MonitorId): boolean =>
-    voter === state.config.self || canGrant(state, heartbeatOf(state, voter));
-  const length =
-    state.leaseLength.shorter === null || isEnough(state, isReady) ? state.config.lease : leaseInUse(state);
+  const length = state.leaseLength.shorter === null || canBeGranted(state) ? state.config.lease : leaseInUse(state);
   const { marginMs } = leaseInUse(state);
   return kernel.requestLease(state, seq, { ...length, lengthMs: requestedLengthMs(state, length), marginMs });
 }
@@ -81,8 +77,12 @@ function mayGetLease(state: State, { epoch }: GroupState): boolean {
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
 
-function canGrant({ config }: State, beat: Heartbeat | null): boolean {
-  return beat?.muted === null && beat.longestLeaseMs >= promiseMs(config);
+/** Whether enough voters have recorded the configured length. Until then, a raised length is not asked for. */
+export function canBeGranted(state: State): boolean {
+  return isEnough(state, (voter) => {
+    const beat = heartbeatOf(state, voter);
+    return voter === state.config.self || (beat?.muted === null && beat.longestLeaseMs >= promiseMs(state.config));
+  });
 }
 
 /** A cheap check, because it runs for every local master at each link heartbeat and at each acknowledgement. */
