@@ -210,8 +210,10 @@ function isPingEnough(state: State, health: ServerHealth): boolean {
   return state.now - health.reportedAtMs < reportPeriodMs(state) - state.periods.slackMs;
 }
 
-function reportPeriodMs({ periods, liveness }: State): number {
-  return Math.max(periods.reportMs, spacingMs(liveness, REPORT_COST));
+/** Many groups space their reports out, unless a master refuses writes: its successor is chosen by current positions. */
+function reportPeriodMs(state: State): number {
+  const isRefusing = (masterHealth(state)?.refusingSinceMs ?? null) !== null;
+  return Math.max(state.periods.reportMs, isRefusing ? 0 : spacingMs(state.liveness, REPORT_COST));
 }
 
 /** Whether the server responds, and is a writable master or a connected replica, as the group state says. */

@@ -16,6 +16,18 @@ describe('probing the servers', () => {
     expect(waiting.wanted('probe')).to.have.length(3);
   });
 
+  it('asks a replica for a report rarely among many groups, but once a second while the master refuses writes', () => {
+    const reports = (refusal: 'cannot-save' | null): number => {
+      const lab = Lab.serving({ settings: { downAfterMs: 5000 } });
+      for (let n = 0; n < 100; n++) lab.state.liveness.groups.set(`${n}`, { heartbeatMs: 250, tiltTriggerMs: 2000 });
+      lab.see(5, reportOf('master', { refusal })).take();
+      for (let n = 0; n < 80; n++) lab.passHealthy(50).grantLease();
+      return lab.wanted('probe').filter(({ server, depth }) => server === S(7) && depth === 'report').length;
+    };
+    expect(reports(null)).to.equal(0);
+    expect(reports('cannot-save')).to.be.within(3, 5);
+  });
+
   it('asks a healthy server for a report once a second, and otherwise only pings it', () => {
     const lab = Lab.serving();
     for (let n = 0; n < 60; n++) lab.passHealthy(50).grantLease();
