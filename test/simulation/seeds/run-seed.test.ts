@@ -113,6 +113,10 @@ describe('a simulated world', () => {
     [1_957_562_502, MIXED, 'a monitor that has lost its disk dies again before it has stored the group state'],
     [43_008_554, MIXED, 'a monitor restarts soon after a slow link has lengthened the lease'],
     [43_009_933, MIXED, 'a master is lost before its first write, and only drained hosts have its data'],
+    [45_004_840, MIXED, 'only a monitor that is not first in line can roll an unfinished failover back'],
+    [45_006_774, MIXED, 'the voters grant a raised lease at different times, around an election'],
+    [45_009_328, MIXED, 'a monitor restarts beside a master that is slower than the timeout of an action'],
+    [45_009_743, MIXED, 'the rival with the lower address is second in line after a split vote'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
