@@ -3,7 +3,7 @@
 import { isRuleOn, type LeaseLength } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { LeaseRequest, Message } from '../model/message.js';
-import { electorates, isMember, localMaster, neededOf } from './electorate.js';
+import { currentVoters, electorates, isMember, localMaster, neededOf, soleVoterOf } from './electorate.js';
 import { standingOf } from './links.js';
 import { canPromise, extendPromise, noteLength, promise, stopRenewing } from './promises.js';
 import { send, type Kernel, type KernelView, type LeaseTerms } from './state.js';
@@ -109,13 +109,17 @@ function notePromise({ lease: { promisedUntilMs } }: Kernel, voter: MonitorId, u
   promisedUntilMs.set(voter, Math.max(untilMs, promisedUntilMs.get(voter) ?? untilMs));
 }
 
-/** The lease expires with the earliest promise of its majority, or of both majorities while the voters change. */
+/**
+ * The lease expires with the earliest promise of its majority, or of both majorities while the voters change. A sole
+ * vote counts only once it is on disk, because a crash would bring the other voter back.
+ */
 function countLease(kernel: Kernel): void {
-  const { lease, config } = kernel;
+  const { lease, config, durable } = kernel;
+  const isUnstored = soleVoterOf(kernel) === config.self && durable.groupState?.soleVoter !== config.self;
   const ownMs = ownUntilMs(kernel);
   const untilOf = (voter: MonitorId): number =>
     voter === config.self ? ownMs : (lease.promisedUntilMs.get(voter) ?? Number.NEGATIVE_INFINITY);
-  const ends = electorates(kernel).map((voters) => {
+  const ends = [...electorates(kernel), ...(isUnstored ? [currentVoters(kernel)] : [])].map((voters) => {
     const sorted = voters.map(untilOf).toSorted((a, b) => b - a);
     return sorted[neededOf(kernel, voters) - 1] ?? Number.NEGATIVE_INFINITY;
   });
