@@ -28,6 +28,7 @@ import {
   autoSwitchover,
   canServe,
   chooseSuccessor,
+  isLeaving,
   isSeenPromoted,
   presentMaster,
   soleMaster,
@@ -244,7 +245,7 @@ export function taskFor(state: State, change: Change, request: string): Task | n
     }
     case 'force': {
       // No lease is promised under a group state in the phase `promoting`.
-      const isFree = canReplace(state) || groupState.phase === 'promoting';
+      const isFree = (canReplace(state) || groupState.phase === 'promoting') && !isLeaving(state, change.server);
       return isFree ? { ...lostMasterTask(change.server, request), isForced: true } : null;
     }
     case 'reset':

@@ -214,6 +214,8 @@ export type Unfit =
   /** Its engine has found that a promotion would fail. */
   | 'unpromotable'
   | 'never-synced'
+  /** An unfinished membership change removes it. */
+  | 'leaving'
   /** It has data, but that data cannot be compared with the master's. */
   | 'unknown-age'
   | 'link-down-too-long'

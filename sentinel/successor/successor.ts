@@ -217,7 +217,7 @@ export function whyUnfit(state: State, server: ServerId): Unfit | null {
 export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   const candidates = candidatesOf(state);
   const candidate = candidates.find((each) => each.server === server);
-  if (candidate === undefined) return { unfit: 'unreachable' };
+  if (candidate === undefined) return { unfit: isLeaving(state, server) ? 'leaving' : 'unreachable' };
   return exclusion(candidate, rulesAmong(candidates, rulesOf(state)));
 }
 
@@ -281,8 +281,7 @@ function candidatesOf(state: State): readonly Candidate[] {
   for (const [place, server] of serversOf(state).entries()) {
     const { report } = healthOf(state, server);
     const isPresentMaster = server === groupState?.master && report?.role !== 'replica';
-    const isLeaving = groupState?.next?.order.includes(server) === false;
-    if (isPresentMaster || isLeaving) continue;
+    if (isPresentMaster || isLeaving(state, server)) continue;
     const isReachable = hasFreshReport(state, server);
     const localMonitor = localMonitorOf(state, server);
     candidates.push({
@@ -299,6 +298,11 @@ function candidatesOf(state: State): readonly Candidate[] {
     });
   }
   return candidates;
+}
+
+/** Whether an unfinished membership change removes the server. No group state can name such a server as master. */
+export function isLeaving({ record }: State, server: ServerId): boolean {
+  return record.groupState?.next?.order.includes(server) === false;
 }
 
 /** Whether the server's local monitor reports that it cannot act on it. */

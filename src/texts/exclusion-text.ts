@@ -34,6 +34,7 @@ const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   'priority-0': 'its priority is 0',
   unpromotable: 'its promotion would fail; see ts show server',
   'never-synced': "it has no copy of the master's data",
+  leaving: 'it is being removed from the group',
   'unknown-age': 'it has data of unknown age',
   'link-down-too-long': 'its replication link has been down for too long',
   'too-far-behind': 'its lag exceeds max_lag',

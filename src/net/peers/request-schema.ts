@@ -64,6 +64,7 @@ const unfit = z.enum([
   'failed',
   'unpromotable',
   'never-synced',
+  'leaving',
   'unknown-age',
   'link-down-too-long',
   'too-far-behind',
