@@ -14,6 +14,8 @@ interface Elections {
   readonly forgottenEpochs: Map<MonitorId, number>;
   readonly forgottenVotes: Map<string, MonitorId>;
   readonly forgottenGroupStates: Map<string, GroupState>;
+  /** The votes that their voters have lost, but that a candidate may still count. */
+  readonly lostVotes: Map<string, Vote>;
   readonly promised: Map<MonitorId, number>;
   /** The candidate that each voter voted for, by voter and epoch. */
   readonly votes: Map<string, MonitorId>;
@@ -38,6 +40,7 @@ export function watchElections(cluster: Cluster): Observer {
     forgottenEpochs: new Map(),
     forgottenVotes: new Map(),
     forgottenGroupStates: new Map(),
+    lostVotes: new Map(),
     promised: new Map(),
     votes: new Map(),
     grants: new Map(),
@@ -46,6 +49,7 @@ export function watchElections(cluster: Cluster): Observer {
     contestedEpochs: new Set([0]),
   };
   return {
+    onStart: () => dropUncountedVotes(elections),
     onStateLost: ({ monitor }) => {
       forget(elections, monitor);
       forgetGroupStates(elections, monitor);
@@ -74,23 +78,28 @@ function isResetting({ state }: Host): boolean {
   return [...(state?.requests.values() ?? [])].some(({ change }) => change.kind === 'reset');
 }
 
+function forget(elections: Elections, voter: MonitorId): void {
+  const { promised, votes, contestedEpochs, forgottenEpochs, lostVotes } = elections;
+  forgottenEpochs.set(voter, promised.get(voter) ?? 0);
+  promised.delete(voter);
+  for (const epoch of contestedEpochs) {
+    const candidate = votes.get(`${voter} ${epoch}`);
+    if (candidate !== undefined) lostVotes.set(`${voter} ${epoch}`, { voter, epoch, candidate });
+  }
+  dropUncountedVotes(elections);
+}
+
 /**
  * A monitor that lost its state must still not vote twice in an epoch. Its vote is dropped only if the process that
  * counted it is gone: the monitor itself, or a candidate that crashed before it persisted the epoch.
  */
-function forget(
-  { cluster, promised, votes, contestedEpochs, forgottenEpochs, forgottenVotes }: Elections,
-  monitor: MonitorId,
-): void {
-  forgottenEpochs.set(monitor, promised.get(monitor) ?? 0);
-  promised.delete(monitor);
-  for (const epoch of contestedEpochs) {
-    const candidate = votes.get(`${monitor} ${epoch}`);
-    const host = candidate === undefined ? undefined : cluster.hosts.get(candidate);
-    const known = (host?.state?.record ?? host?.disk)?.promised ?? epoch;
-    if (candidate === undefined || (candidate !== monitor && known >= epoch)) continue;
-    votes.delete(`${monitor} ${epoch}`);
-    forgottenVotes.set(`${monitor} ${epoch}`, candidate);
+function dropUncountedVotes({ cluster, votes, lostVotes, forgottenVotes }: Elections): void {
+  for (const [key, { voter, epoch, candidate }] of lostVotes) {
+    const host = cluster.hosts.get(candidate);
+    if (candidate !== voter && ((host?.state?.record ?? host?.disk)?.promised ?? epoch) >= epoch) continue;
+    lostVotes.delete(key);
+    votes.delete(key);
+    forgottenVotes.set(key, candidate);
   }
 }
 
@@ -121,6 +130,7 @@ function countVote(elections: Elections, { voter, epoch, candidate }: Vote): voi
   if (before !== candidate) throw new Violation('votes', `${voter} voted for ${before} and ${candidate} in ${epoch}`);
   if ((elections.forgottenVotes.get(key) ?? candidate) !== candidate) elections.cluster.excuse('votes/state-lost');
   elections.forgottenVotes.delete(key);
+  elections.lostVotes.delete(key);
   elections.votes.set(key, candidate);
   const candidacy = `${epoch} ${candidate}`;
   elections.grants.set(candidacy, (elections.grants.get(candidacy) ?? new Set()).add(voter));
