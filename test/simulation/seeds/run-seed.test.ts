@@ -117,6 +117,9 @@ describe('a simulated world', () => {
     [45_006_774, MIXED, 'the voters grant a raised lease at different times, around an election'],
     [45_009_328, MIXED, 'a monitor restarts beside a master that is slower than the timeout of an action'],
     [45_009_743, MIXED, 'the rival with the lower address is second in line after a split vote'],
+    [47_009_898, MIXED, 'the monitor of a new fixed master dies before its sole vote is on disk'],
+    [47_019_230, MIXED, 'the best server for a forced promotion is being removed'],
+    [47_019_963, MIXED, 'a voter loses its disk, and then its candidate dies before the epoch is on disk'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
