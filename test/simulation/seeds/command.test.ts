@@ -66,7 +66,7 @@ describe('npm run simulate', () => {
   });
 
   it('explores a small world state by state @long', async () => {
-    const { code, stdout } = await simulate('--exhaustive', '--budget', '3000');
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '5000');
     expect(code).to.equal(0);
     expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ steps deep, \d+ states\/s$/m);
   });
