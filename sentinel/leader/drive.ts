@@ -15,6 +15,7 @@ import { electionMs, writeMs } from '../links/pace.js';
 import { maxLengthMs } from '../lease/lease.js';
 import { maybeMarkRemoval, REMOVAL_TIMEOUT_MS, whyNotRemovable } from '../synchronous/acknowledgements.js';
 import { hasLostWrites } from '../successor/successor.js';
+import { suspendedMaster } from '../master/abandonment.js';
 import { ANNOUNCE_TIMEOUT_MS, isMasterWritable, isUnfenced } from '../master/writable.js';
 import { probeSoon } from '../probes/probe.js';
 import { isVirtualAddressFree } from '../fencing/virtual-address.js';
@@ -87,6 +88,9 @@ function whileUnderway(state: State, leadership: Underway): LeadershipEvent | nu
   if (leadership.write !== null) return whileWriting(state, leadership, leadership.write);
   if (leadership.state === 'activating') return whileActivating(state, leadership);
   if (isExecuting(leadership, 'switchover')) return whileSwitching(state, leadership);
+  // A suspended master cannot confirm a rollback, so the leader does not wait for the action to time out.
+  if (leadership.state === 'reverting' && suspendedMaster(state) !== null)
+    return { kind: 'failed', abortCause: { kind: 'masterLost' } };
   if (leadership.state !== 'confirming' || !isExecuting(leadership, 'failover')) return null;
   if (!needsFenceProof(state, leadership)) return { kind: 'fenced' };
   return isDue(state, 'task', confirmByMs(state, leadership)) ? { kind: 'timeout' } : null;
@@ -152,9 +156,10 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
  * another membership change only after that lease expires. A restarted voter waits for the longest on its disk.
  */
 function recordingMs(state: State, leadership: Underway): number {
+  if (!isChangingMembers(leadership)) return 3 * writeMs(state);
   const reported = [...state.peers.values()].map(({ heartbeat }) => heartbeat?.longestLeaseMs ?? 0);
   const leaseMs = Math.max(promiseMs(state.config), state.record.longestLeaseMs, ...reported);
-  return 3 * writeMs(state) + (isChangingMembers(leadership) ? Math.min(maxLengthMs(state.config), leaseMs) : 0);
+  return 3 * writeMs(state) + Math.min(maxLengthMs(state.config), leaseMs);
 }
 
 /** The gap between probes that run back to back, unless other work is waiting. */

@@ -114,7 +114,8 @@ export function noteFailedFailover(state: State): void {
   if (suspendedMaster(state) !== null) state.guard.hasFailoverFailed = true;
 }
 
-function suspendedMaster(state: State): ServerId | null {
+/** The master if this monitor has suspended it; otherwise null. */
+export function suspendedMaster(state: State): ServerId | null {
   const master = state.record.groupState?.master;
   return master !== undefined && localActivity(state, healthOf(state, master)) === 'suspended' ? master : null;
 }
