@@ -92,7 +92,9 @@ function planOf(state: State, task: Exclude<Task, Rollback>): Amendment {
   if (task.kind === 'update') return task.proposed;
   const plan = { master: state.record.groupState?.master ?? task.target, target: task.target };
   if (task.kind === 'switchover') return { ...plan, phase: 'switchover' };
-  return { ...plan, phase: 'promoting', forced: task.isForced && task.target, ...(task.endsPause && { pause: null }) };
+  // Only an operator promotes a server that is being removed, and thereby withdraws the removal.
+  const ended = { ...(task.endsPause && { pause: null }), ...(isLeaving(state, task.target) && { next: null }) };
+  return { ...plan, ...ended, phase: 'promoting', forced: task.isForced && task.target };
 }
 
 /**
@@ -245,7 +247,7 @@ export function taskFor(state: State, change: Change, request: string): Task | n
     }
     case 'force': {
       // No lease is promised under a group state in the phase `promoting`.
-      const isFree = (canReplace(state) || groupState.phase === 'promoting') && !isLeaving(state, change.server);
+      const isFree = canReplace(state) || groupState.phase === 'promoting';
       return isFree ? { ...lostMasterTask(change.server, request), isForced: true } : null;
     }
     case 'reset':

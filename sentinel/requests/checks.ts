@@ -16,7 +16,7 @@ import { isReachable } from '../detection/verdict.js';
 import { fewAcknowledgers } from '../synchronous/acknowledgements.js';
 import { masterDown, masterNotStopped, noReplica, whyNotForcible } from '../successor/force.js';
 import { isRefusing } from '../successor/selection.js';
-import { hasNoSuccessor, isLeaving, successors, whyUnfit } from '../successor/successor.js';
+import { hasNoSuccessor, successors, whyUnfit } from '../successor/successor.js';
 import { conflictOf, mayStore } from '../leader/underway.js';
 
 /** Why the request cannot even wait, or null. `from` is the forwarding peer, or null for a local request. */
@@ -122,7 +122,7 @@ function impossibleForce(state: State, master: ServerId, server: ServerId): Outc
     const isSuspect = healthOf(state, master).isDown || isDataReplaced(state);
     return isSuspect ? { kind: 'masterSuspect', master } : { kind: 'masterUp', master, server };
   }
-  const unfit = isLeaving(state, server) ? 'leaving' : whyNotForcible(state, server);
+  const unfit = whyNotForcible(state, server);
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
 }
 

@@ -10,7 +10,7 @@ import { currentPause } from '../maintenance/restrictions.js';
 import { canPromote, isMasterFixed } from '../members/members.js';
 import { isUnstoppable } from '../lease/disarm.js';
 import { isAnswering } from '../detection/verdict.js';
-import { hasNoSuccessor, isLeaving, whyUnfit } from './successor.js';
+import { hasNoSuccessor, whyUnfit } from './successor.js';
 
 /** Why even an operator cannot promote the server, or null. Its lineage is never a reason. */
 export function whyNotForcible(state: State, server: ServerId): Unfit | null {
@@ -21,8 +21,7 @@ export function whyNotForcible(state: State, server: ServerId): Unfit | null {
 }
 
 /** The promotable server likely to lose the least data, if any. A barred server ranks above empty ones only. */
-export function bestForcible(state: State, afterReset?: readonly ServerId[]): ServerId | null {
-  const servers = afterReset ?? serversOf(state).filter((server) => !isLeaving(state, server));
+export function bestForcible(state: State, servers = serversOf(state)): ServerId | null {
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
   // The last master has the latest writes, unless its position shows otherwise.
   const lack = (server: ServerId): number =>
