@@ -29,7 +29,7 @@ export function onReconfigured(state: State, input: InputOf<'reconfigured'>): vo
 
 /**
  * The periods of a longer lease would fence the master at once, because the current lease ends sooner than they allow.
- * So they apply only when more than half of the longer lease is held and can be renewed, or when no server depends on the shorter one.
+ * So they apply only when over half of the longer lease is held and renewable, or when no server depends on the lease.
  */
 export function maybeAdoptLongerLease(state: State): void {
   const { config, lease, leaseLength, now, fence } = state;

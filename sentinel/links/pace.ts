@@ -180,7 +180,7 @@ export function positionWaitMs(state: State): number {
   return state.periods.positionWaitMs + 2 * slowestMs + state.liveness.load.backlogMs;
 }
 
-/** Allows for several sequential round trips. A retried unfence gets longer, because it waits behind the earlier ones. */
+/** Allows for several sequential round trips, and for the unfences that have timed out and may still be ahead in line. */
 export function actionTimeoutMs(state: State, server: ServerId): number {
   const failures = isLocalServer(state, server) ? (state.tenure.unfenceFailures?.count ?? 0) : 0;
   return Math.round(state.config.actionTimeoutMs * 2 ** Math.min(2, failures) + 6 * usualMs(state, server));

@@ -29,7 +29,7 @@ import type { HealthContext } from '../detection/detector.js';
 import { extended, localVerdict, noteCrash, STABLE_MS } from '../detection/failures.js';
 import { noteEnforcement } from '../synchronous/acknowledgements.js';
 import { noteProgress } from '../successor/allowed-lag.js';
-import { missingBytes } from '../successor/selection.js';
+import { isRefusing, missingBytes } from '../successor/selection.js';
 import { fullSyncRuleOf, withholdsFullSyncs } from '../data/full-sync.js';
 import { hasLostData, isDownForRestore, maybeAcceptLoss, maybeRaiseHighWaterMark } from '../data/high-water-mark.js';
 
@@ -212,8 +212,8 @@ function isPingEnough(state: State, health: ServerHealth): boolean {
 
 /** Many groups space their reports out, unless a master refuses writes: its successor is chosen by current positions. */
 function reportPeriodMs(state: State): number {
-  const isRefusing = (masterHealth(state)?.refusingSinceMs ?? null) !== null;
-  return Math.max(state.periods.reportMs, isRefusing ? 0 : spacingMs(state.liveness, REPORT_COST));
+  const master = masterHealth(state);
+  return Math.max(state.periods.reportMs, master && isRefusing(master) ? 0 : spacingMs(state.liveness, REPORT_COST));
 }
 
 /** Whether the server responds, and is a writable master or a connected replica, as the group state says. */
