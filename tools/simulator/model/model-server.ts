@@ -41,6 +41,8 @@ export class ModelServer {
   isClosed = false;
   clientBacklog: (() => void)[] = [];
   backlog: (() => void)[] = [];
+  /** Repeats the probes in the backlog, as their monitors do when the process exits and its connections are reset. */
+  retries: (() => void)[] = [];
   role: 'master' | 'replica' = 'replica';
   master: ServerId | null = null;
   hasSynced = true;
@@ -177,6 +179,7 @@ export class ModelServer {
   wake(): void {
     if (this.isSuspended) return;
     this.isHung = false;
+    this.retries = [];
     for (const run of [...this.clientBacklog.splice(0), ...this.backlog.splice(0)]) run();
   }
 

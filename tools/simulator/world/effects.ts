@@ -62,8 +62,9 @@ export function probe(host: Host, effect: ProbeEffect, context: EffectContext): 
     if (retryMs < timeoutMs) context.later(host, retryMs, () => send(2 * retryMs));
   };
   const arrive = (): void => {
-    if (!server.isHung) return respond();
+    if (!server.isHung || !server.isUp) return respond();
     server.backlog.push(respond);
+    server.retries.push(() => host.incarnation === incarnation && send(FIRST_RETRANSMISSION_MS));
     timeOut();
   };
   send(FIRST_RETRANSMISSION_MS);

@@ -172,6 +172,7 @@ export class Processes {
 
   killServer(server: ModelServer): void {
     server.isUp = false;
+    for (const retry of server.retries.splice(0)) retry();
     for (const host of this.#cluster.hosts.values()) {
       if (!this.#cluster.network.reaches(host.n, server.n)) continue;
       this.#later(host, NOTICE_MS, () => this.feed(host, { kind: 'connectionLost', server: server.id }));
