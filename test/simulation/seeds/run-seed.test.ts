@@ -120,6 +120,11 @@ describe('a simulated world', () => {
     [47_009_898, MIXED, 'the monitor of a new fixed master dies before its sole vote is on disk'],
     [47_019_230, MIXED, 'the best server for a forced promotion is being removed'],
     [47_019_963, MIXED, 'a voter loses its disk, and then its candidate dies before the epoch is on disk'],
+    [47_007_840, MIXED, 'the monitor of the best replica starts during the election'],
+    [47_010_803, MIXED, 'a switchover is rolled back to a suspended master'],
+    [47_011_933, MIXED, 'a master that looks empty is closed to all monitors but its own'],
+    [47_017_079, MIXED, 'a fault of 5 ms costs both remaining monitors a probe of the master'],
+    [48_500_067, MIXED, 'a hung server is killed while a probe from a slow link waits for it'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

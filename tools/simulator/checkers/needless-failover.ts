@@ -50,6 +50,8 @@ export function watchNeedlessFailovers(cluster: Cluster): Observer {
   return {
     ...watchDecisions(cluster, check),
     onWrite: ({ id, position }) => void latest.set(id, position),
+    // A fault may be over before the next sample, and still cost a probe.
+    onFault: () => void (nextMs = 0),
     afterEvent: () => {
       const { now } = cluster.scheduler;
       if (now < nextMs) return;

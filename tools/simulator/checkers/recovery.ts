@@ -68,7 +68,8 @@ function masterLooksEmpty(cluster: Cluster, snapshots: readonly GroupSnapshot[])
     const server = master === null ? undefined : cluster.servers.get(master);
     if (server === undefined || server.reportsAncestor || !notes.some(({ kind }) => kind === 'noSuccessor'))
       return false;
-    const seen = servers.find(({ instance }) => instance === server.instance);
+    // While its port is closed, only its local monitor knows the new process.
+    const seen = server.isRunning ? servers.find((each) => each.server === master) : undefined;
     return seen?.views.some(({ view }) => view.evidence === 'refused') === true;
   });
 }

@@ -288,7 +288,9 @@ function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   const { cluster, host, groupState, stableSinceMs } = choice;
   if (groupState.failed?.server === other.id) return 'best-successor/awaits-rejoin';
   if (!isGuarded(choice, other)) return 'best-successor/local-monitor-absent';
-  if (cluster.scheduler.now - stableSinceMs(host.monitor, other.id) < STABLE_MS || !isKnownReachable(choice, other))
+  // A local monitor that has just started has not reported yet that it hears a majority.
+  const sinceMs = Math.max(stableSinceMs(host.monitor, other.id), localMonitorOf(cluster, other)?.startedAtMs ?? 0);
+  if (cluster.scheduler.now - sinceMs < STABLE_MS || !isKnownReachable(choice, other))
     return 'best-successor/not-known-yet';
   // After a master restarts, its replicas cannot be compared with earlier positions.
   return isRelated(other.position, host.disk?.highWaterMark ?? null) ? null : 'best-successor/other-lineage';

@@ -57,6 +57,8 @@ export interface Observer {
   readonly onWrite?: (server: ModelServer, bytes: number) => void;
   /** A master with an agent acknowledged its writes up to the mark, with or without waiting for replicas. */
   readonly onCommit?: (server: ModelServer, mark: Mark) => void;
+  /** A fault is about to be injected, or to end. */
+  readonly onFault?: () => void;
   /** Called after every event. */
   readonly afterEvent?: () => void;
 }
@@ -74,6 +76,7 @@ export function combineObservers(all: readonly Observer[]): Observers {
   const actions = all.flatMap(({ onAction }) => onAction ?? []);
   const writes = all.flatMap(({ onWrite }) => onWrite ?? []);
   const commits = all.flatMap(({ onCommit }) => onCommit ?? []);
+  const faults = all.flatMap(({ onFault }) => onFault ?? []);
   const afterEvents = all.flatMap(({ afterEvent }) => afterEvent ?? []);
   return {
     onStart: (host) => starts.forEach((hook) => hook(host)),
@@ -85,6 +88,7 @@ export function combineObservers(all: readonly Observer[]): Observers {
     onAction: (server, action, by) => actions.forEach((hook) => hook(server, action, by)),
     onWrite: (server, bytes) => writes.forEach((hook) => hook(server, bytes)),
     onCommit: (server, mark) => commits.forEach((hook) => hook(server, mark)),
+    onFault: () => faults.forEach((hook) => hook()),
     afterEvent: () => {
       for (const hook of afterEvents) hook();
     },

@@ -101,6 +101,7 @@ const FAR_EPOCHS = 1_000_000;
 /** `index` makes request IDs unique. */
 export function injectFault(world: World, fault: Fault, index: number): void {
   world.note(null, () => describe(fault));
+  world.observers.onFault();
   if (isOperatorAction(fault)) return operate(world, fault, `request ${index}`);
   switch (fault.kind) {
     case 'cutPair':
