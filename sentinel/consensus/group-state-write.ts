@@ -21,7 +21,7 @@ import {
 import type { Annotations } from '../kernel/index.js';
 import type { Write } from '../state/leadership.js';
 import { Tenure } from '../state/master.js';
-import { emitEvent, sendAll, sendHeartbeatSoon, unixMs, type State } from '../state/state.js';
+import { emitEvent, masterHealth, sendAll, sendHeartbeatSoon, unixMs, type State } from '../state/state.js';
 import { currentPause, isNewPause, restoreAfterPromotion } from '../maintenance/restrictions.js';
 import { whyCannotPromise } from '../members/members.js';
 import { maybeReportRemoval, membershipOf, reportMemberChanges } from '../members/membership.js';
@@ -29,6 +29,7 @@ import { heartbeatOf } from '../members/presence.js';
 import { leaderTimeoutMs } from '../links/pace.js';
 import { firstDisarm } from '../lease/disarm.js';
 import { activityOf } from '../detection/activity.js';
+import { forgetSilence } from '../detection/detector.js';
 import { recentLosses } from '../detection/failures.js';
 import { firstAcknowledgements } from '../synchronous/acknowledgements.js';
 import { probeSoon } from '../probes/probe.js';
@@ -223,6 +224,9 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
   if (groupState.master !== undefined && isNewTenure(before, groupState)) probeSoon(state, groupState.master);
   if (before?.master !== undefined && before.master !== groupState.master) {
     Object.assign(state, { isOdown: false, odownReportedAtMs: null, tenureSinceMs: state.now, tenure: new Tenure() });
+    const successor = masterHealth(state);
+    // Its port may have been closed until now, so the probes that it has not answered say nothing against it.
+    if (successor?.evidence === 'silent') forgetSilence(successor, state.now);
     state.tenure.followsBusyMaster = activityOf(state, before.master) !== null;
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
     const known = state.unreportedSwitch?.from ?? before.master;
