@@ -57,10 +57,7 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
     reportLoss(state, target, [position, isSame ? before : null], mark);
   }
   emitEvent(state, { kind: 'reconfigurationStarted', server: target });
-  // A leader that resumes a promotion does not know whether its predecessor named a source.
-  const mayHaveFetched = task.kind === 'failover' && (task.source !== undefined || task.cause === 'resumed');
-  const firstPosition = mayHaveFetched ? (position ?? undefined) : undefined;
-  const settling = commit(state, leadership, { master: target, order, firstPosition });
+  const settling = commit(state, leadership, { master: target, order, firstPosition: position ?? undefined });
   kernel.annotate(state, { highWaterMark: position });
   state.votedHighWaterMark = null;
   return settling;

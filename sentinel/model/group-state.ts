@@ -33,8 +33,8 @@ export interface GroupState extends Membership {
    */
   readonly forced?: ServerId | undefined;
   /**
-   * The master's position at its promotion, if it may have fetched writes from a source; absent otherwise. Both servers
-   * began a lineage then, and only the leader saw how the source's lineage descends from the old master's.
+   * The master's position at its promotion: the high-water mark for monitors that have not seen it since. It lists the
+   * ancestors that only the leader saw, as when the master fetched writes from a source.
    */
   readonly firstPosition?: Position | undefined;
   /**

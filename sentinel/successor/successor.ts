@@ -340,7 +340,7 @@ function rulesOf(state: State, allowance = NO_LOSS, lagBytes = toleratedLagBytes
   const lostAtMs = loadingSinceMs ?? downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
-    highWaterMark,
+    highWaterMark: highWaterMark ?? state.record.groupState?.firstPosition ?? null,
     maxLagBytes:
       isRuleOn(state.config, 'high-water-mark') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,

@@ -37,4 +37,35 @@ describe('a server that starts closed', () => {
     world.run(10_000);
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
   });
+
+  /** Loses the master while its only current replica is closed. Returns when all monitors know that successor. */
+  function promoteClosedReplica(): World {
+    const world = healthyWorld();
+    world.server(7).lagBytes = 5000;
+    world.write(world.server(5), 9000);
+    world.run(3000);
+    world.server(6).gate = { admissionMs: 60_000, opensMaster: false };
+    world.server(6).restart();
+    world.run(4300);
+    world.killServer(5);
+    const knowsSuccessor = (n: number): boolean => world.host(n).disk?.groupState?.master === world.server(6).id;
+    world.runUntil('the promotion', () => [5, 6, 7].every(knowsSuccessor));
+    return world;
+  }
+
+  it('is not down after its promotion, although the other monitors wait for probes that it never got', () => {
+    const world = promoteClosedReplica();
+    world.run(3000);
+    const down = world.log.flatMap((line) => /master-down (\S+)/.exec(line)?.[1] ?? []);
+    expect([...new Set(down)]).to.deep.equal(['10.0.0.5']);
+    expect(world.server(6).isFenced).to.equal(false);
+  });
+
+  it('is not replaced by a stale replica if it is lost before any other monitor has seen it as the master', () => {
+    const world = promoteClosedReplica();
+    world.kill(6);
+    world.killServer(6);
+    world.run(10_000);
+    expect(writableServers(world)).to.deep.equal([]);
+  });
 });

@@ -125,6 +125,7 @@ describe('a simulated world', () => {
     [47_011_933, MIXED, 'a master that looks empty is closed to all monitors but its own'],
     [47_017_079, MIXED, 'a fault of 5 ms costs both remaining monitors a probe of the master'],
     [48_500_067, MIXED, 'a hung server is killed while a probe from a slow link waits for it'],
+    [50_005_890, MIXED, 'a master is replaced before any other monitor has seen it'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
