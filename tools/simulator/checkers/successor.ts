@@ -41,12 +41,15 @@ export function watchSuccessors(cluster: Cluster): Observer {
     const heard = highWaterMarks.get(`${groupState.epoch} ${host.monitor}`)?.highWaterMarks ?? [];
     const silenceMs = (monitor: MonitorId): number => cluster.scheduler.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
     const tenure = tenures.get(masterIn(groupState));
+    const known = knownHighWaterMarks(cluster, host, groupState, heard);
+    // If no voter has seen the master, its position at its promotion counts.
+    const first = tenure?.first === undefined ? [] : [{ highWaterMark: tenure.first, excuse: null }];
     check({
       cluster,
       host,
       groupState,
       tenure,
-      highWaterMarks: knownHighWaterMarks(cluster, host, groupState, heard),
+      highWaterMarks: known.length > 0 ? known : first,
       stableSinceMs: stability.sinceMs,
       silenceMs,
       unfenceAttempts,
@@ -93,12 +96,12 @@ export function watchSuccessors(cluster: Cluster): Observer {
 
 /** A master may be lost before its first write. Its successor must then have the writes that it was promoted with. */
 function trackTenures(tenures: Map<ServerId, Tenure>): Observer {
-  const note = ({ id, lineages, position }: ModelServer): void =>
-    void tenures.set(id, { lineages, offset: position.offset });
+  const note = ({ id, lineages, position }: ModelServer, first = tenures.get(id)?.first): void =>
+    void tenures.set(id, { lineages, offset: position.offset, first });
   return {
-    onWrite: note,
+    onWrite: (server) => note(server),
     onAction: (server, { kind }, by) => {
-      if (kind === 'promote' && by.state?.record.groupState?.target === server.id) note(server);
+      if (kind === 'promote' && by.state?.record.groupState?.target === server.id) note(server, server.position);
     },
   };
 }
@@ -185,6 +188,8 @@ interface Votes {
 interface Tenure {
   readonly lineages: Segments;
   readonly offset: number;
+  /** Its position at its promotion, if it was promoted. */
+  readonly first: Position | undefined;
 }
 
 /** A high-water mark that the leader knew, with the excuse for ignoring it, if any. */
