@@ -1,11 +1,12 @@
 import { expect } from 'chai';
+import { watchSuccessors } from '../../../tools/simulator/checkers/successor.js';
 import { writableServers } from '../../../tools/simulator/model/group-health.js';
 import { World } from '../../../tools/simulator/world/world.js';
 import { LEASE_CHECKERS } from '../../kit/worlds/random-faults.js';
 
 describe('a server that starts closed', () => {
   function healthyWorld(): World {
-    const world = new World({ watchdog: 'filter', watch: LEASE_CHECKERS });
+    const world = new World({ watchdog: 'filter', watch: [...LEASE_CHECKERS, watchSuccessors] });
     for (const server of world.servers.values()) server.gate = { admissionMs: 600, opensMaster: false };
     world.run(3000);
     return world;
