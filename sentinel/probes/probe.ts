@@ -210,10 +210,11 @@ function isPingEnough(state: State, health: ServerHealth): boolean {
   return state.now - health.reportedAtMs < reportPeriodMs(state) - state.periods.slackMs;
 }
 
-/** Many groups space their reports out, unless a master refuses writes: its successor is chosen by current positions. */
+/** Many groups space their reports out, except while a refusing or hung master is kept until a successor is known. */
 function reportPeriodMs(state: State): number {
   const master = masterHealth(state);
-  return Math.max(state.periods.reportMs, master && isRefusing(master) ? 0 : spacingMs(state.liveness, REPORT_COST));
+  const isKept = master !== null && (isRefusing(master) || master.process !== null);
+  return Math.max(state.periods.reportMs, isKept ? 0 : spacingMs(state.liveness, REPORT_COST));
 }
 
 /** Whether the server responds, and is a writable master or a connected replica, as the group state says. */

@@ -126,6 +126,7 @@ describe('a simulated world', () => {
     [47_017_079, MIXED, 'a fault of 5 ms costs both remaining monitors a probe of the master'],
     [48_500_067, MIXED, 'a hung server is killed while a probe from a slow link waits for it'],
     [50_005_890, MIXED, 'a master is replaced before any other monitor has seen it'],
+    [51_001_560, MIXED, 'one of 100 masters hangs, and the reports of its replicas are old'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {
