@@ -6,7 +6,7 @@ import type { Amendment, GroupState } from '../model/group-state.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { invariant } from '../model/invariant.js';
 import type { Written } from '../model/message.js';
-import { lagBehind, type Position } from '../model/position.js';
+import type { Position } from '../model/position.js';
 import {
   isBoundByFormerVoters,
   isCommittedInTerm,
@@ -221,7 +221,9 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
   reportMemberChanges(state, before, groupState);
   maybeReportRemoval(state, before);
   for (const health of state.serverHealth.values()) health.isReportWanted = true;
-  if (groupState.master !== undefined && isNewTenure(before, groupState)) probeSoon(state, groupState.master);
+  const hasChangeEnded = before?.phase !== 'stable' && groupState.phase === 'stable';
+  if (before !== null && groupState.master !== undefined && (hasChangeEnded || isNewTenure(before, groupState)))
+    probeSoon(state, groupState.master);
   if (before?.master !== undefined && before.master !== groupState.master) {
     Object.assign(state, { isOdown: false, odownReportedAtMs: null, tenureSinceMs: state.now, tenure: new Tenure() });
     const successor = masterHealth(state);
@@ -237,29 +239,24 @@ function onAdopted(state: State, before: GroupState | null, groupState: GroupSta
 }
 
 /**
- * The master's recent position, from during the change or before the first group state; null if unknown. Without it, a
- * master that restarts empty before its next report would appear to have all the data.
+ * The first high-water mark of a tenure; null if unknown. Without one, a master that restarts empty before its next report
+ * would appear to have all the data. A monitor that has missed the promotion of another host's server waits for a report,
+ * because the promotion may be long ago.
  */
-function firstHighWaterMark(state: State, { master, version, restore }: GroupState): Position | null {
+function firstHighWaterMark(state: State, { master, restore, firstPosition }: GroupState): Position | null {
   // The last report may be from before the data was replaced.
   if (restore !== undefined || master === undefined) return null;
-  const { highWaterMark, groupState } = state.record;
-  const health = state.serverHealth.get(master);
-  const seen = health?.report?.position ?? null;
-  if (seen === null || state.now - (health?.reportedAtMs ?? 0) > 2 * state.periods.reportMs) return null;
-  if (groupState === null) return health?.report?.role === 'master' ? seen : null;
-  const isNext = groupState.version === version - 1 && [groupState.target, groupState.master].includes(master);
-  return isNext && highWaterMark !== null && lagBehind(highWaterMark, seen) !== null ? seen : null;
+  const before = state.record.groupState;
+  if (before !== null) return before.target === master || isLocalServer(state, master) ? (firstPosition ?? null) : null;
+  const { report = null, reportedAtMs = null } = state.serverHealth.get(master) ?? {};
+  const isRecent = state.now - (reportedAtMs ?? 0) <= 2 * state.periods.reportMs;
+  return isRecent && report?.role === 'master' ? report.position : null;
 }
 
-/**
- * Whether the high-water mark is obsolete: the master changed, may have changed under a leader that this monitor
- * missed, or a change has just completed.
- */
-function isNewTenure(before: GroupState | null, groupState: GroupState): boolean {
-  if (before === null) return false;
-  const isAgain = before.phase !== 'stable' && groupState.phase === 'stable';
-  const hasMissedLeader = groupState.epoch > before.epoch && groupState.version > before.version + 1;
+/** Whether the high-water mark is obsolete: a server has been promoted, even the same one, or its data was restored. */
+function isNewTenure(before: GroupState, groupState: GroupState): boolean {
   const isRestored = groupState.restore?.step === 'rebuilding' && before.restore?.step !== 'rebuilding';
-  return before.master !== groupState.master || isRestored || isAgain || hasMissedLeader;
+  const [was, is] = [before.firstPosition, groupState.firstPosition];
+  const isPromoted = before.master !== groupState.master || was?.lineage !== is?.lineage || was?.offset !== is?.offset;
+  return isPromoted || isRestored;
 }

@@ -33,8 +33,8 @@ export interface GroupState extends Membership {
    */
   readonly forced?: ServerId | undefined;
   /**
-   * The master's position at its promotion: the high-water mark for monitors that have not seen it since. It lists the
-   * ancestors that only the leader saw, as when the master fetched writes from a source.
+   * The master's position at its promotion: the first high-water mark, which also tells two tenures of one server
+   * apart. It lists the ancestors that only the leader saw, as when the master fetched writes from a source.
    */
   readonly firstPosition?: Position | undefined;
   /**

@@ -39,6 +39,25 @@ describe('a server that starts closed', () => {
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
   });
 
+  it('stays fenced if it is empty after a power cut that its monitor met before it had stored the promotion', () => {
+    const world = healthyWorld();
+    world.write(world.server(5), 9000);
+    world.run(3000);
+    world.killServer(5);
+    world.runUntil('the promotion', () => world.state(6).record.groupState?.master === world.server(6).id);
+    world.host(6).unsynced = [];
+    world.kill(6);
+    world.killServer(6);
+    world.run(20);
+    world.server(6).restart('empty');
+    world.start(6);
+    for (let ms = 0; ms < 5000; ms += 5) {
+      world.run(5);
+      expect(world.server(6).isWritable).to.equal(false);
+    }
+    expect(writableServers(world)).to.deep.equal([world.server(7).id]);
+  });
+
   /** Loses the master while its only current replica is closed. Returns when all monitors know that successor. */
   function promoteClosedReplica(): World {
     const world = healthyWorld();

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Written } from '../../../../sentinel/model/message.js';
 import { compareGroupStates, isWellFormed, type GroupState } from '../../../../sentinel/model/group-state.js';
+import type { Position } from '../../../../sentinel/model/position.js';
 import { E, Lab, M, S, at, heartbeatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 import { inSwitchover } from '../../../kit/worlds/leadership-lab.js';
 
@@ -147,18 +148,22 @@ describe('a group state that a peer sends without a write', () => {
 
 describe('the high-water mark', () => {
   const highWaterMark = at(700);
-  const rows: readonly [string, Partial<GroupState>, Partial<GroupState>, boolean][] = [
-    ['is kept with the next version if the master is the same', {}, { version: 2 }, true],
-    ['is kept while its successor is being promoted', {}, { version: 2, phase: 'promoting', target: S(6) }, true],
-    ['is forgotten with another master', {}, { version: 2, master: S(6) }, false],
+  const firstPosition = at(900);
+  const plan = { phase: 'promoting', target: S(7) } as const;
+  const rows: readonly [string, Partial<GroupState>, Partial<GroupState>, Position | null][] = [
+    ['is kept with the next version if the master is the same', {}, { version: 2 }, highWaterMark],
+    ['is kept while its successor is being promoted', {}, { version: 2, ...plan }, highWaterMark],
+    ['is kept after a rollback to the same master', { ...plan, phase: 'switchover' }, { version: 2 }, highWaterMark],
+    ['is kept when the missed versions have promoted no server', {}, { version: 3 }, highWaterMark],
+    ['is forgotten when they have promoted the same master again', {}, { version: 5, firstPosition }, null],
+    ['is forgotten when they have promoted another server', {}, { version: 3, master: S(7), firstPosition }, null],
     [
-      'is forgotten when a switchover was rolled back to the same master',
-      { phase: 'switchover', target: S(6) },
-      { version: 2 },
-      false,
+      'begins at the promotion that the plan announced',
+      plan,
+      { version: 2, master: S(7), firstPosition },
+      firstPosition,
     ],
-    ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
-    ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
+    ['begins at the promotion of the local server', {}, { version: 3, master: S(6), firstPosition }, firstPosition],
   ];
   it('is read again immediately when a switchover was rolled back', () => {
     const lab = Lab.healthy({
@@ -168,11 +173,11 @@ describe('the high-water mark', () => {
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(5));
   });
 
-  for (const [what, before, after, isGuarded] of rows) {
+  for (const [what, before, after, expected] of rows) {
     it(what, () => {
       const lab = new Lab({ record: recordOf({ groupState: groupStateOf(before), highWaterMark }) });
       lab.learn(7, groupStateOf({ epoch: E(2), ...after }));
-      expect(lab.state.record.highWaterMark).to.equal(isGuarded ? highWaterMark : null);
+      expect(lab.state.record.highWaterMark).to.equal(expected);
     });
   }
 });
