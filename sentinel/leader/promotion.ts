@@ -17,7 +17,7 @@ import { backOffAfterFailure, leaderTimeoutMs } from '../links/pace.js';
 import { isDisarmed } from '../lease/disarm.js';
 import { isFenceReported, neededWitnesses } from '../synchronous/witnesses.js';
 import { masterNotStopped } from '../successor/force.js';
-import { chooseSuccessor, isSeenPromoted } from '../successor/successor.js';
+import { chooseSuccessor, isSeenPromoted, markForSuccessor } from '../successor/successor.js';
 import { reportLoss } from '../data/high-water-mark.js';
 import { leasableMaster, noteFailedFailover } from '../master/abandonment.js';
 import { probeNow, withKnownAncestors } from '../probes/probe.js';
@@ -52,7 +52,7 @@ export function onPromoted(state: State, leadership: Promoting, event: { positio
   const isSame = before !== null && position !== null && sharedLineage(before, position) !== null;
   if (task.kind === 'failover') {
     // A replica may have writes beyond the high-water mark. Those that the successor could not fetch are a loss too.
-    const known = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
+    const known = markForSuccessor(state, state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark);
     const mark = furthest(known, task.source === undefined ? null : positionOf(state, task.source));
     reportLoss(state, target, [position, isSame ? before : null], mark);
   }

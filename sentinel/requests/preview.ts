@@ -10,7 +10,7 @@ import { isAnswering } from '../detection/verdict.js';
 import { neededWitnesses } from '../synchronous/witnesses.js';
 import { knownLag } from '../successor/force.js';
 import { missingBytes } from '../successor/selection.js';
-import { canBeHeldBack } from '../successor/successor.js';
+import { canBeHeldBack, markForSuccessor } from '../successor/successor.js';
 import { withholdsFullSyncs } from '../data/full-sync.js';
 import { taskFor } from '../leader/tasks.js';
 import { absence, busy, impossible, isGroupChanging, settled, whyInvalid } from './checks.js';
@@ -83,7 +83,8 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
       const { highWaterMark, groupState } = state.record;
       // The successor would fetch missing writes from its witnesses.
       const known = neededWitnesses(state) === 0 ? knownLag(state, task.target) : null;
-      const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
+      const missing =
+        known ?? missingBytes(healthOf(state, task.target).report, markForSuccessor(state, highWaterMark));
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
     default: {

@@ -221,6 +221,11 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   return exclusion(candidate, rulesAmong(candidates, rulesOf(state)));
 }
 
+/** What a successor is compared with: the high-water mark or, without one, the master's position at its promotion. */
+export function markForSuccessor({ record }: State, mark: Position | null): Position | null {
+  return mark ?? record.groupState?.firstPosition ?? null;
+}
+
 /** Whether the server is within the maximum lag of both this monitor's high-water mark and a voter's. */
 export function isNearHighWaterMark(state: State, server: ServerId, voted: Position | null): boolean {
   const highWaterMark = furthest(state.record.highWaterMark, voted);
@@ -340,7 +345,7 @@ function rulesOf(state: State, allowance = NO_LOSS, lagBytes = toleratedLagBytes
   const lostAtMs = loadingSinceMs ?? downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
-    highWaterMark: highWaterMark ?? state.record.groupState?.firstPosition ?? null,
+    highWaterMark: markForSuccessor(state, highWaterMark),
     maxLagBytes:
       isRuleOn(state.config, 'high-water-mark') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,

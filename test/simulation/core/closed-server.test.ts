@@ -88,4 +88,14 @@ describe('a server that starts closed', () => {
     world.run(10_000);
     expect(writableServers(world)).to.deep.equal([]);
   });
+
+  it('has its writes reported as lost if an operator then promotes the stale replica', () => {
+    const world = promoteClosedReplica();
+    world.kill(6);
+    world.killServer(6);
+    world.run(10_000);
+    world.request(7, 'force', { kind: 'force', server: world.server(7).id });
+    world.runUntil('the forced promotion', () => world.server(7).isWritable);
+    expect(world.log.filter((line) => line.includes('writes-lost')).join()).to.include('5000');
+  });
 });
