@@ -43,6 +43,28 @@ describe('a membership change interrupted before each of its effects', () => {
   }
 });
 
+describe('an unfinished removal of the only server that has the data', () => {
+  it('is withdrawn when an operator promotes that server by force', () => {
+    const world = new World({ monitors: 4, servers: 4, settings: { quorum: null }, watch: LEASE_CHECKERS });
+    for (const n of [6, 8]) world.server(n).lagBytes = 5000;
+    world.run(2000);
+    world.write(world.server(5), 9000);
+    world.run(3000);
+    const { id } = world.server(7);
+    world.request(5, 'remove', { kind: 'remove', monitor: world.monitor(7), server: id });
+    world.runUntil('the plan', () => world.state(5).record.groupState?.next !== null);
+    world.kill(5);
+    world.killServer(5);
+    world.run(5000);
+    expect(world.state(6).record.groupState?.next?.order).not.to.include(id);
+    world.request(6, 'force', { kind: 'force', server: id });
+    world.runUntil('the promotion', () => world.server(7).isWritable);
+    world.run(5000);
+    expect(world.state(6).record.groupState).to.include({ master: id, next: null });
+    expect(world.state(6).record.groupState?.voters).to.include(world.monitor(7));
+  });
+});
+
 /**
  * Runs the change with the fault before effect `step`. Returns how many effects that monitor emitted during the change.
  */
