@@ -214,7 +214,7 @@ interface Choice {
 function check(choice: Choice): void {
   const { cluster, host, groupState, tenure, highWaterMarks } = choice;
   const target = [...cluster.servers.values()].find(({ id }) => id === groupState.target);
-  if (target === undefined || target.role === 'master') return;
+  if (target === undefined || isUnexpectedMaster(choice, target)) return;
   const allowed = cluster.configOf(host.monitor).maxLagBytes;
   for (const { highWaterMark, excuse } of highWaterMarks) {
     const lost = missingBytes(target.lineages, target.position.offset, highWaterMark);
@@ -247,6 +247,12 @@ function check(choice: Choice): void {
       throw new Violation('best-successor', `${host.monitor} chose ${target.id}, but ${other.id} has more writes`);
     cluster.excuse(excuse);
   }
+}
+
+/** Whether the server has restarted as a master, and the leader cannot know that yet. */
+function isUnexpectedMaster({ cluster, host }: Choice, server: ModelServer): boolean {
+  const isUnseen = host.instances.get(server.id) !== server.instance;
+  return server.role === 'master' && (isUnseen || cluster.scheduler.now - server.startedAtMs < STABLE_MS);
 }
 
 /**

@@ -95,6 +95,8 @@ export class ModelServer {
   /** When the guard process stops it; infinite while that watchdog is disarmed. */
   guardedUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
+  /** When its process started. */
+  startedAtMs = 0;
   #lineages: Segments = [{ lineage: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineages, 0);
   #heldUntilMs = 0;
@@ -208,6 +210,7 @@ export class ModelServer {
     this.isHung = false;
     this.isSuspended = false;
     this.backlog = [];
+    this.retries = [];
     this.clientBacklog = [];
     this.#busyUntilMs = 0;
     this.#heldUntilMs = 0;
@@ -218,6 +221,7 @@ export class ModelServer {
     if (this.snapshotOffset !== null) this.revertTo(this.snapshotOffset);
     this.snapshotOffset = null;
     this.#starts += 1;
+    this.startedAtMs = this.now;
     this.#instance = `${this.id}#${this.#starts}`;
     this.#hasLinked = false;
     this.detachedInEpoch = null;
