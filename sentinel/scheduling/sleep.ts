@@ -10,7 +10,7 @@ import { isMember, localMaster, localMonitorOf, localServer, serversOf, votersOf
 import type { ServerHealth } from '../state/health.js';
 import { linkTo } from '../state/liveness.js';
 import { healthOf, type Peer, type State } from '../state/state.js';
-import { firstExpiry, isDue, startTimer } from '../state/timers.js';
+import { isDue, startTimer } from '../state/timers.js';
 import { hasQuorum, whyCannotPromise } from '../members/members.js';
 import { echoedSeq, hears, isLive, livenessMs } from '../members/presence.js';
 import { idleMs, spacedMs } from '../links/pace.js';
@@ -35,7 +35,7 @@ export function reconcileSleep(state: State): void {
   }
   if (sleep.phase === 'asleep') {
     sleep.present = [...state.peers].flatMap(([monitor, peer]) => (isLive(state, peer) ? monitor : []));
-    sleep.untilMs = firstExpiry(state, 'background') ?? Number.POSITIVE_INFINITY;
+    sleep.untilMs = state.timers.get('background') ?? Number.POSITIVE_INFINITY;
     return;
   }
   const { leadership, periods, now } = state;
@@ -84,8 +84,7 @@ function isSameReport(before: ServerReport | null, report: ServerReport): boolea
 function isQuiet(state: State): boolean {
   const { record } = state;
   const { groupState } = record;
-  if (groupState === null || !isIdle(state) || !isAtRest(groupState) || firstExpiry(state, 'work') !== null)
-    return false;
+  if (groupState === null || !isIdle(state) || !isAtRest(groupState) || state.timers.has('work')) return false;
   if (record.promised !== groupState.epoch || state.durable.groupState !== groupState) return false;
   if (whyCannotPromise(state) !== null) return false;
   const isSteady = (health: ServerHealth): boolean =>

@@ -15,7 +15,7 @@ import { ServerHealth } from './health.js';
 import type { Delegated, Leadership } from './leadership.js';
 import type { Liveness } from './liveness.js';
 import { Guard, Tenure, VirtualAddressHold } from './master.js';
-import { NEVER, type Timer } from './timers.js';
+import { NEVER, type Clock } from './timers.js';
 
 /** Data without methods, so it can be copied and compared. The part that the kernel owns is read-only. */
 export interface State extends Omit<KernelView, keyof PolicyState>, PolicyState {}
@@ -30,7 +30,7 @@ export class PolicyState {
   unixOffsetMs: number;
   /** Shared by all groups of this monitor. */
   readonly liveness: Liveness;
-  readonly timers = new Map<Timer, number>();
+  readonly timers: Clock['timers'] = new Map();
   readonly sleep = new Sleep();
   readonly pace = new Pace();
   readonly leaseLength = new LeaseLengthState();

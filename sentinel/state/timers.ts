@@ -38,12 +38,12 @@ const TIMERS = {
 /** Before any time. */
 export const NEVER = Number.NEGATIVE_INFINITY;
 
-export type Timer = keyof typeof TIMERS;
+type Timer = keyof typeof TIMERS;
 
 export interface Clock {
   readonly now: number;
-  /** When each running timer expires, in monotonic ms. */
-  readonly timers: Map<Timer, number>;
+  /** When the first running timer of each kind expires, in monotonic ms. */
+  readonly timers: Map<(typeof TIMERS)[Timer], number>;
 }
 
 /** Whether `atMs` has come, or is at most `slackMs` away. Otherwise the timer expires then. */
@@ -63,14 +63,7 @@ export function hasLasted(clock: Clock, timer: Timer, sinceMs: number | null, ms
 
 /** The earliest time counts. Without one, a timer of work merely keeps the group awake, so that it ticks regularly. */
 export function startTimer({ now, timers }: Clock, timer: Timer, atMs = Number.POSITIVE_INFINITY): void {
-  if (atMs > now && atMs <= (timers.get(timer) ?? atMs)) timers.set(timer, atMs);
-}
-
-/** When the first timer of this kind expires; null if none is running. */
-export function firstExpiry({ timers }: Clock, kind: (typeof TIMERS)[Timer]): number | null {
-  let firstMs: number | null = null;
-  for (const [timer, atMs] of timers) if (TIMERS[timer] === kind) firstMs = Math.min(atMs, firstMs ?? atMs);
-  return firstMs;
+  if (atMs > now && atMs <= (timers.get(TIMERS[timer]) ?? atMs)) timers.set(TIMERS[timer], atMs);
 }
 
 /** Minimum interval between ticks. */
