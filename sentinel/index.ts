@@ -45,7 +45,7 @@ export { isBusy } from './consensus/admission.js';
 export { forecast, type FailoverBudget, type Forecast, type HostLoss, type ServerOutlook } from './show/forecast.js';
 export type { FirstStart, Note } from './show/notes.js';
 export { clientMasterOf, type GroupSnapshot, type MonitorSnapshot, type ServerSnapshot } from './show/snapshot.js';
-export type { PlainStatus, Status } from './show/status.js';
+export { statusOf, type PlainStatus, type Status } from './show/status.js';
 export { watchSnapshot } from './watching/watch-snapshot.js';
 export type { WatchEffect } from './watching/watch-state.js';
 export { createWatch, leaveWatch, stepWatch } from './watching/watch.js';

@@ -1,6 +1,6 @@
 // Checks `announced-master`: a monitor whose table is `ok` sends clients to the master in that table.
 
-import { clientMasterOf, inspect } from '../../../sentinel/index.js';
+import { clientMasterOf, inspect, serversOf, statusOf } from '../../../sentinel/index.js';
 import { groupStatus } from '../../../src/api/group-status.js';
 import type { Observer } from '../model/cluster.js';
 import type { Host } from '../model/host.js';
@@ -30,6 +30,8 @@ function isBehind({ state }: Host): boolean {
 function check(host: Host): void {
   const { monitor, state } = host;
   if (state === null || !isBehind(host)) return;
+  // A group is `ok` only if all of its rows are, and one row costs less than the table.
+  if (serversOf(state).some((server) => statusOf(state, server).kind !== 'ok')) return;
   const table = inspect(state);
   if (groupStatus(table) !== 'ok') return;
   const text = `${monitor} shows ${table.master} as the master and is ok, but sends clients to ${table.clientMaster}`;
