@@ -376,6 +376,18 @@ export const MUTANTS: readonly Mutant[] = [
     'if (lacksData(state, report)) return false;',
   ),
   mutant(
+    'the local monitor of a new master starts from its position at the promotion',
+    'consensus/group-state-write.ts',
+    'before.target === master || isLocalServer(state, master)',
+    'false',
+  ),
+  mutant(
+    'without a high-water mark, a successor is compared with the position at the last promotion',
+    'successor/successor.ts',
+    'mark ?? record.groupState?.firstPosition ?? null',
+    'mark',
+  ),
+  mutant(
     'a successor is compared with the highest position that any voter saw',
     'leader/tasks.ts',
     'highWaterMark = furthest(highWaterMark, vote.highWaterMark);',
