@@ -177,10 +177,10 @@ export function isCampaignDue(state: State, leadership: Looking): boolean {
     return false;
   }
   if (leadership.campaignAtMs === null && isPartitionHealing(state, leadership)) return false;
-  leadership.campaignAtMs ??= state.now + waitMs(state, leadership.cause);
+  leadership.campaignAtMs ??= state.now + staggerMs(state, leadership.cause);
   const { campaignAtMs } = leadership;
   // The first candidate may not have got to this group yet.
-  const isFirst = (): boolean => placeInLine(state, leadership.cause) <= 0;
+  const isFirst = (): boolean => placeInLine(state, leadership.cause) === 0;
   if (!isDue(state, 'election', campaignAtMs)) return false;
   if (!isDue(state, 'election', campaignAtMs + backPressureMs(state)) && !isFirst()) return false;
   if (leadership.isAdmitted === true) return true;
@@ -263,7 +263,7 @@ export function backoffAfterDefeatMs(state: State, { votes, intent }: Campaignin
   const rivals = [...votes.values()].map(({ refusal }) => (refusal?.kind === 'epochPromised' ? refusal.to : null));
   const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
   const stepMs = candidateStepMs(state);
-  const place = intent.kind === 'request' ? 0 : Math.max(0, placeInLine(state, intent.kind));
+  const place = intent.kind === 'request' ? 0 : placeInLine(state, intent.kind);
   return leaderTimeoutMs(state) + (2 * ahead - place) * stepMs + roll(state.random, stepMs);
 }
 
@@ -279,21 +279,18 @@ export function promisesLeftMs(state: State, { votes }: Campaigning): number {
   return Math.max(0, ...leftMs);
 }
 
-function waitMs(state: State, cause: Cause): number {
-  const index = placeInLine(state, cause);
-  return index <= 0 ? 0 : index * candidateStepMs(state) + roll(state.random, JITTER_MS);
+function staggerMs(state: State, cause: Cause): number {
+  const place = placeInLine(state, cause);
+  return place === 0 ? 0 : place * candidateStepMs(state) + roll(state.random, JITTER_MS);
 }
 
+/** This monitor's place in the campaign order, from 0: the local monitors of the best servers, then the other voters. */
 function placeInLine(state: State, cause: Cause): number {
-  return cause === 'confirm' || cause === 'amend' ? 0 : line(state, cause).indexOf(state.config.self);
-}
-
-/** The campaign order: the local monitors of the best servers, then the other voters. */
-function line(state: State, cause: Cause): readonly MonitorId[] {
+  if (cause === 'confirm' || cause === 'amend') return 0;
   const servers = cause === 'failover' ? likelySuccessors(state) : preferred(state, cause);
   const localMonitors = servers.map((server) => localMonitorOf(state, server));
   const first = localMonitors.filter((localMonitor) => localMonitor !== null && isPresent(state, localMonitor));
-  return [...new Set([...first, ...usableVoters(state)])].filter((voter) => voter !== null);
+  return Math.max(0, [...new Set([...first, ...usableVoters(state)])].indexOf(state.config.self));
 }
 
 function preferred(state: State, cause: Cause): readonly ServerId[] {

@@ -8,7 +8,7 @@ import { emitEvent, healthOf, viewOf, type State } from '../state/state.js';
 import { isDue } from '../state/timers.js';
 import { currentPause } from '../maintenance/restrictions.js';
 import { isMasterFixed, quorumOf } from '../members/members.js';
-import { heartbeatOf, isLive, isPresent } from '../members/presence.js';
+import { heartbeatOf, isLive } from '../members/presence.js';
 import { backPressureMs, positionWaitMs, probePeriodMs, usualMs } from '../links/pace.js';
 import { missingMs } from './detector.js';
 
@@ -132,8 +132,6 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 
 /** The high-water marks of the present peers that have the same master, and consider it down. */
 export function peerHighWaterMarks(state: State): readonly Position[] {
-  const master = state.record.groupState?.master;
-  return [...state.peers].flatMap(([monitor, { heartbeat }]) =>
-    isPresent(state, monitor) && heartbeat?.master === master ? (heartbeat?.highWaterMark ?? []) : [],
-  );
+  const beats = [...state.peers.keys()].map((monitor) => heartbeatOf(state, monitor));
+  return beats.flatMap((beat) => (beat?.master === state.record.groupState?.master ? (beat?.highWaterMark ?? []) : []));
 }

@@ -6,7 +6,7 @@ import type { LinkMessage, Load } from '../model/message.js';
 import { measured, medianOf } from '../model/recent.js';
 import { kernel } from '../kernel/index.js';
 import { linkTo, shortestCadence, type Link, type Liveness, type LivenessEffect } from '../state/liveness.js';
-import { healthOf, type State } from '../state/state.js';
+import { masterHealth, type State } from '../state/state.js';
 import { canLead } from '../members/members.js';
 import { isOverloaded } from './pace.js';
 
@@ -51,9 +51,7 @@ export function enrol({ liveness, config, periods: { heartbeatMs, tiltTriggerMs 
 
 /** An election may be coming, and its timeouts need current round-trip times. */
 export function maybeHurry(state: State): void {
-  const master = state.record.groupState?.master;
-  if (master !== undefined && healthOf(state, master).evidence !== null && canLead(state))
-    state.liveness.isHurried = true;
+  if ((masterHealth(state)?.evidence ?? null) !== null && canLead(state)) state.liveness.isHurried = true;
 }
 
 /** Ends a group on a monitor that keeps running. Its peers would otherwise take it for asleep. */

@@ -165,10 +165,8 @@ export function clamp(value: number, low: number, high: number): number {
   return Math.min(high, Math.max(low, value));
 }
 
-type Members = Pick<CoreConfig, 'self' | 'servers' | 'voters'>;
-
 /** The settings of one monitor of a small group, with short times: for simulations and examples. */
-export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
+export function smallGroup(given: Partial<CoreConfig> & Pick<CoreConfig, 'self' | 'servers' | 'voters'>): CoreConfig {
   return {
     group: 'telemetry',
     quorum: Math.floor(given.voters.length / 2) + 1,

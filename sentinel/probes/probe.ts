@@ -99,7 +99,7 @@ export function probeNow(state: State): void {
 }
 
 /** Asks one server for a report at the next opportunity. */
-export function probeSoon(state: State, server: ServerId): void {
+export function probeSoon(state: Pick<State, 'now' | 'serverHealth'>, server: ServerId): void {
   const health = state.serverHealth.get(server);
   if (health !== undefined) Object.assign(health, { nextProbeAtMs: state.now, isReportWanted: true });
 }

@@ -80,11 +80,10 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
       return { kind: 'switchover', former, master: target, timeoutMs: Math.round(catchUpMs(state, former, target)) };
     }
     case 'failover': {
-      const { highWaterMark, groupState } = state.record;
+      const [{ highWaterMark, groupState }, { report }] = [state.record, healthOf(state, task.target)];
       // The successor would fetch missing writes from its witnesses.
       const known = neededWitnesses(state) === 0 ? knownLag(state, task.target) : null;
-      const missing =
-        known ?? missingBytes(healthOf(state, task.target).report, markForSuccessor(state, highWaterMark));
+      const missing = known ?? missingBytes(report, markForSuccessor(state, highWaterMark));
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
     default: {

@@ -9,7 +9,7 @@ import type { ServerHealth } from '../state/health.js';
 import type { Liveness } from '../state/liveness.js';
 import { Guard } from '../state/master.js';
 import { viewOf } from '../state/state.js';
-import type { Clock } from '../state/timers.js';
+import { NEVER, type Clock } from '../state/timers.js';
 
 /** Times are monotonic ms. */
 export interface Watch extends Clock {
@@ -20,7 +20,7 @@ export interface Watch extends Clock {
   now: number;
   unixOffsetMs: number;
   /** In the order of the configuration. */
-  readonly serverHealth: ReadonlyMap<ServerId, ServerHealth>;
+  readonly serverHealth: Map<ServerId, ServerHealth>;
   readonly peers: ReadonlyMap<MonitorId, WatchingPeer>;
   master: ElectedMaster | null;
   /** Whether a majority considers the master down. */
@@ -58,8 +58,9 @@ export interface HeardObservation extends Observation {
 
 /** What this monitor sees, and what the others see that were heard recently; in the order of their ids. */
 export function freshObservations(watch: Watch): readonly HeardObservation[] {
-  const heard = [...watch.peers].flatMap(([monitor, peer]) =>
-    peer.observation !== null && isFresh(watch, monitor, peer) ? [{ monitor, ...peer.observation }] : [],
+  const isFresh = (monitor: MonitorId): boolean => watch.now - (heardAtMs(watch, monitor) ?? NEVER) <= FRESH_MS;
+  const heard = [...watch.peers].flatMap(([monitor, { isLinked, observation }]) =>
+    observation !== null && isLinked && isFresh(monitor) ? [{ monitor, ...observation }] : [],
   );
   const own = { monitor: watch.config.self, ...ownObservation(watch) };
   return [own, ...heard].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
@@ -76,10 +77,6 @@ export function heardAtMs({ peers, liveness }: Watch, monitor: MonitorId): numbe
   const { heardAtMs: sentMs = null, observation = null } = peers.get(monitor) ?? {};
   if (sentMs === null || observation === null) return sentMs;
   return Math.max(sentMs, liveness.links.get(monitor)?.heardAtMs ?? sentMs);
-}
-
-function isFresh(watch: Watch, monitor: MonitorId, { isLinked }: WatchingPeer): boolean {
-  return isLinked && watch.now - (heardAtMs(watch, monitor) ?? Number.NEGATIVE_INFINITY) <= FRESH_MS;
 }
 
 /** The servers that at least one monitor sees as master. */

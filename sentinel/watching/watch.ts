@@ -11,6 +11,7 @@ import type { Liveness } from '../state/liveness.js';
 import { unixMs } from '../state/state.js';
 import { isDue, startTimer } from '../state/timers.js';
 import { evaluateHealth, forgetSilence, healthEvent, onProbed } from '../detection/detector.js';
+import { probeSoon } from '../probes/probe.js';
 import { concernsIn } from '../show/notes.js';
 import {
   agreementOn,
@@ -113,11 +114,6 @@ function onAnswer({ now, periods, serverHealth }: Watch, server: ServerId, resul
   const askedAtMs = health.askedAtMs ?? now;
   onProbed(health, result, now);
   health.nextProbeAtMs = askedAtMs + (result.kind === 'refused' ? periods.refusalGapMs : periods.probeMs);
-}
-
-function probeSoon({ now, serverHealth }: Watch, server: ServerId): void {
-  const health = serverHealth.get(server);
-  if (health !== undefined) health.nextProbeAtMs = now;
 }
 
 function onLink(watch: Watch, monitor: MonitorId, isLinked: boolean): void {
