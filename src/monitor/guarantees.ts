@@ -2,6 +2,7 @@
 // group and no time, so that groups with the same cause share a line, which changes only when something happens.
 
 import type { Forecast, GroupSnapshot, HostLoss, Safeguards, ServerSnapshot, View } from '../../sentinel/index.js';
+import { groupStatus } from '../api/group-status.js';
 import { GUARANTEES, type GuaranteeDocument } from '../api/guarantee.js';
 import type { GroupConfig } from '../config/config.js';
 import type { LedKind } from '../engines/contract/engine-kind.js';
@@ -75,11 +76,13 @@ function stopOf({ lease, servers }: GroupSnapshot, { hasPowerFence }: GroupConfi
   return inForce(`${watchdog} stops the master when its lease ends.`);
 }
 
-/** In force if writes would continue, without an operator, after the loss of any one host. */
+/** In force if the master accepts writes, and they would continue, without an operator, after the loss of any one host. */
 function alwaysAMaster({ snapshot, config, losses }: GuaranteeEvidence): Verdict {
   if (!snapshot.hasQuorum) return notInForce('There is no quorum.');
   if (snapshot.servers.some(({ role, isOdown }) => role === 'master' && isOdown))
     return notInForce('The master is down.');
+  if (groupStatus(snapshot) === 'no-writes')
+    return notInForce('The master refuses writes.', 'For the cause: ts show server');
   const failures = losses.flatMap((loss) => {
     const cause = causeOf(loss);
     return cause === null ? [] : { host: loss.host, cause };

@@ -76,8 +76,9 @@ const CASES: readonly (readonly [string, Case, string])[] = [
   [
     'a master whose fence fails',
     { master: { watchdog: undefined }, snapshot: { writeStop: { cause: 'no-lease' } } },
-    'no yes yes',
+    'no no yes',
   ],
+  ['a master that is out of memory', { snapshot: { writeStop: { cause: 'memory-full' } } }, 'yes no yes'],
   ['a second master without its monitor', { rival: { role: 'master' } }, '? yes yes'],
   ['the same behind a closed port', { rival: { role: 'master', evidence: 'silent' } }, 'yes yes yes'],
   ['a master with a guard', { master: { watchdog: 'guard' } }, 'yes yes yes'],
