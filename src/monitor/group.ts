@@ -263,7 +263,7 @@ export class LedGroup implements Group {
     if (ofWatchdogs.length === 0) return { ...result, concerns };
     const needed = watchdogs.filter(({ kind }) => kind !== 'device');
     const isLost = needed.length > 0 && needed.every((watchdog) => watchdog.isBroken());
-    return { ...result, concerns, watchdog: isLost ? 'lost' : 'failing' };
+    return { ...result, concerns, watchdog: result.watchdog ?? (isLost ? 'lost' : 'failing') };
   }
 
   /** The evidence for the guarantees, which reaches the other monitors with this one's view of its local server. */
@@ -276,7 +276,7 @@ export class LedGroup implements Group {
     const startsClosed = fencer.startsClosed(server) && !isBypassed;
     const startsFenced = !startsClosed && engine?.startsFenced?.() === true;
     const safeguards = {
-      watchdog: result.role === 'master' ? armedAmong(watchdogs) : undefined,
+      watchdog: result.role === 'master' && result.watchdog !== 'lost' ? armedAmong(watchdogs) : undefined,
       startsClosed,
       ...(startsFenced && { startsFenced }),
       waitsFor: result.waitsFor,

@@ -12,6 +12,7 @@ import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence, withholdFullSyncs } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
+import type { Finding } from './audit/finding.js';
 import type { Profiles } from './audit/fit.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
@@ -89,6 +90,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       let given = limits.of(server, waivedReplicas);
       // Limits found on a writable server are the operator's, also after a restart of the monitor.
       const task = async (peer: RedisPeer): Promise<ActionResult> => {
+        const [moved] = movedPortOf(access);
+        if (moved !== undefined) return notDone(`${moved.problem}; ${moved.hint}`);
         const found = limitsIn(await peer.link.call(...READ_LIMITS));
         if (found !== null && !isFence(found)) {
           await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
@@ -170,7 +173,7 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     timers,
     auditPace,
     audit: (request) => audit(access, request),
-    otherFindings: () => nextStart?.findings ?? [],
+    otherFindings: () => [...(nextStart?.findings ?? []), ...movedPortOf(access)],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
@@ -181,8 +184,17 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
-    return isAudited ? withFindings(result) : result;
+    const report = movedPortOf(access).length === 0 ? result : ({ ...result, watchdog: 'lost' } as const);
+    return isAudited ? withFindings(report) : report;
   };
+}
+
+/** Both watchdogs find a server by its port, so a server that has left that port must not accept writes. */
+function movedPortOf({ route, address }: AuditOptions): readonly Finding[] {
+  const port = route?.movedToPort ?? null;
+  if (port === null) return [];
+  const problem = `has moved to port ${port}, where no watchdog can stop it`;
+  return [{ problem, hint: `set its port back to ${address.port}, or restart it`, isUnpromotable: true }];
 }
 
 async function close({ server, profiles, routes }: RedisServerOptions, session: Session, { nextStart }: Observers) {

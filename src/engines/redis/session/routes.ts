@@ -40,7 +40,11 @@ const PORT_FRESH_MS = 60_000;
 export class Route {
   /** A Unix socket or a second port, which the packet filter does not cover. */
   hasOtherListener = false;
+  /** The port to which `CONFIG SET` has moved the running server, out of reach of its watchdog; otherwise null. */
+  movedToPort: number | null = null;
   readonly #options: RouteOptions;
+  /** The first port of the process. A forwarded port may differ from the server's address. */
+  #firstPort: number | null = null;
   #latest = { lineage: '', isMaster: false, atMs: Number.NEGATIVE_INFINITY };
   /** Its TLS port if the monitors use the plain one, and conversely. 0 if it has none. */
   #otherPort = { port: 0, instance: '', atMs: Number.NEGATIVE_INFINITY };
@@ -90,12 +94,17 @@ export class Route {
   /** Call with every probe. */
   async readListeners(link: RedisLink, instance: string): Promise<void> {
     const [{ isTls, timers, onOtherListener }, known] = [this.#options, this.#otherPort];
-    if (known.instance === instance && timers.nowMs() - known.atMs < PORT_FRESH_MS) return;
-    const [reply, socket] = await Promise.all([
+    const isSame = known.instance === instance;
+    if (isSame && this.movedToPort === null && timers.nowMs() - known.atMs < PORT_FRESH_MS) return;
+    const [own, reply, socket] = await Promise.all([
+      link.call('CONFIG', 'GET', isTls ? 'tls-port' : 'port'),
       link.call('CONFIG', 'GET', isTls ? 'port' : 'tls-port'),
       link.call('CONFIG', 'GET', 'unixsocket'),
     ]);
     if (reply.kind === 'error' && !isForbidding(reply)) return;
+    const port = parseWhole(settingOf(own) ?? undefined);
+    this.#firstPort = (isSame ? this.#firstPort : null) ?? port;
+    this.movedToPort = port === this.#firstPort ? null : port;
     this.#otherPort = { port: parseWhole(settingOf(reply) ?? undefined) ?? 0, instance, atMs: timers.nowMs() };
     this.hasOtherListener = this.otherPort !== 0 || (settingOf(socket) ?? '') !== '';
     if (this.hasOtherListener) onOtherListener();

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { EngineServer } from '../../../../../src/engines/contract/engine.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
+import { askRedis } from '../../../../../tools/local-hosts/redis-client.js';
 import { makeCertificates } from '../../../../kit/certificates.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { waitForEqual, waitForLink } from '../../../../kit/servers/diverged-writes.js';
@@ -46,6 +47,21 @@ describe('the master that a Redis replica follows', () => {
     } finally {
       await certificates.remove();
     }
+  });
+
+  it('has no watchdog, and stays fenced, while its port is another one than at its start', async () => {
+    const master = await freshRedis();
+    const toMaster = attacher({ hasLeases: true, timers })(master.id);
+    const unfence = () => toMaster.unfence({ timeoutMs: TIMEOUT_MS });
+    await pass(1, toMaster);
+    await master.cli('CONFIG', 'SET', 'port', String(master.port + 1));
+    await pass(61, toMaster);
+    expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal('lost');
+    expect(await unfence()).to.include({ isDone: false });
+    const command = ['CONFIG', 'SET', 'port', String(master.port)];
+    await askRedis({ address: master.host, port: master.port + 1, command, timeoutMs: TIMEOUT_MS });
+    expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal(undefined);
+    done(await unfence());
   });
 
   async function withSecondNetwork() {
