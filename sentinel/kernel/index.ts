@@ -8,7 +8,7 @@ export { configuredQuorum, currentVoters, decidingVoters, electorates, guardedSe
 export { isLocalServer, isMember, isSameElectorate, localMaster, localMonitorOf, localServer } from './electorate.js';
 export { neededOf, ownRemoval, serversOf, soleVoterOf, votersOf } from './electorate.js';
 export { mayDisarm, mayUnfence, watchdogCommandOf, type WatchdogCommand } from './fence.js';
-export { createLink, createLinks } from './links.js';
+export { createLink, createLinks, firstNumber } from './links.js';
 export { endWrite, isPromise, newPipeline, pushEffects } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';
 export { abstainsUntilMs, canPromise, freeAtMs, isBoundByFormerVoters, leaseForbids, mayGrant } from './promises.js';

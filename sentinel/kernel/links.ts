@@ -6,18 +6,19 @@ import type { MonitorId } from '../model/ids.js';
 import type { LinkMessage } from '../model/message.js';
 import { send, type Kernel, type Link, type Links, type Standing } from './state.js';
 
-/** The numbers start at the Unix time in ms, so that a late acknowledgement to an earlier run cannot match. */
-export function createLinks(unixMs: number): Omit<Links, 'links'> {
-  return { seq: unixMs, sentAtMs: Number.NEGATIVE_INFINITY, sent: new Map(), renewals: 0 };
+/** Where a run starts to number its messages: in µs, faster than any run counts, so that no earlier run has got there. */
+export function firstNumber(unixMs: number): number {
+  return Math.round(1000 * unixMs);
 }
 
-/** More withdrawals per ms than any run can send. */
-const COUNTS_PER_MS = 1000;
+export function createLinks(unixMs: number): Omit<Links, 'links'> {
+  return { seq: firstNumber(unixMs), sentAtMs: Number.NEGATIVE_INFINITY, sent: new Map(), renewals: 0 };
+}
 
 /** The count differs between runs, so that a restart looks like a lost withdrawal. */
 export function createLink(startedAtUnixMs: number): Link {
   const never = Number.NEGATIVE_INFINITY;
-  const withdrawals = COUNTS_PER_MS * startedAtUnixMs;
+  const withdrawals = firstNumber(startedAtUnixMs);
   return { heardAtMs: never, ackedAtMs: never, withdrawals, received: null, standings: new Map() };
 }
 

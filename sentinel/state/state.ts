@@ -10,7 +10,7 @@ import type { Position } from '../model/position.js';
 import type { Random } from '../model/random.js';
 import type { Activity, ServerReport } from '../model/report.js';
 import type { Change } from '../model/request.js';
-import { send, type KernelView, type StandingView } from '../kernel/index.js';
+import { firstNumber, send, type KernelView, type StandingView } from '../kernel/index.js';
 import { ServerHealth } from './health.js';
 import type { Delegated, Leadership } from './leadership.js';
 import type { Liveness } from './liveness.js';
@@ -117,7 +117,7 @@ export class PolicyState {
     this.pauseBeganMs = now - (record?.pausedMs ?? 0);
     this.random = { word: seed | 0 };
     this.sleep.slot = liveness.groups.size;
-    this.pace.seq = Math.round(now + config.unixOffsetMs);
+    this.pace.seq = firstNumber(now + config.unixOffsetMs);
   }
 }
 
@@ -133,10 +133,7 @@ export interface Start {
 
 /** Measurements of latency, and the backoff. Disks and network are assumed to be fast until measured. */
 class Pace {
-  /**
-   * The sequence number of the last heartbeat. It starts at the Unix time in ms, so that a late reply to an earlier run
-   * cannot match; no run sends more than one per ms.
-   */
+  /** The sequence number of the last heartbeat. No earlier run has used it, so a late reply cannot match. */
   seq = 0;
   /** Since when a write has made no progress; the time of the latest step while the disk is idle. */
   writingSinceMs = 0;

@@ -376,6 +376,12 @@ export const MUTANTS: readonly Mutant[] = [
     'if (lacksData(state, report)) return false;',
   ),
   mutant(
+    'a run does not reuse the numbers of its lease requests after a restart',
+    'kernel/links.ts',
+    'Math.round(1000 * unixMs)',
+    'Math.round(unixMs)',
+  ),
+  mutant(
     'the local monitor of a new master starts from its position at the promotion',
     'consensus/group-state-write.ts',
     'before.target === master || isLocalServer(state, master)',

@@ -22,6 +22,24 @@ describe('a local monitor that gets CPU time only at intervals', () => {
   });
 });
 
+describe('a local monitor that restarts at once with a longer lease', () => {
+  it('does not take the reply to a request of its last run for a grant of that lease', () => {
+    for (let ranMs = 1; ranMs <= 8; ranMs++) {
+      const world = new World({ monitors: 2, servers: 2, settings: { lease }, watch: [watchLeases] });
+      world.run(3000);
+      world.kill(5);
+      world.start(5);
+      world.run(ranMs);
+      world.kill(5);
+      // The other monitor promises a minute at most.
+      world.reconfigure(5, { lease: { lengthMs: 90_000, marginMs: 9000 } });
+      world.start(5);
+      world.run(100);
+      expect(world.state(5).lease.heldUntilMs, `after ${ranMs} ms`).to.be.below(world.now + lease.lengthMs);
+    }
+  });
+});
+
 describe('with a quorum of all three monitors, a master that is cut off from one of them', () => {
   function cutOff(seed: number): World {
     const world = new World({ seed, settings: { lease, quorum: 3 }, watch: LEASE_CHECKERS });
