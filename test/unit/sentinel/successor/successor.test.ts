@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { isSeenSince } from '../../../../sentinel/detection/verdict.js';
 import { healthierSuccessor, successors } from '../../../../sentinel/successor/successor.js';
-import { E, Lab, M, S, at, groupStateOf, heartbeatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, groupStateOf, heartbeatOf, recordOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
 const withoutMaster = (): Lab =>
@@ -21,6 +21,13 @@ describe('the successor of a failed master', () => {
     const lab = withoutMaster().cut(7);
     lab.link(7).hear(7, heartbeatOf({ views }));
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
+  });
+
+  it('is near the position at which that master was promoted, if this monitor has never seen it', () => {
+    const record = recordOf({ groupState: groupStateOf({ firstPosition: at(5000) }), highWaterMark: null });
+    const lab = new Lab({ record }).meet();
+    lab.see(6, reportOf('replica', { position: at(1000) })).see(7, reportOf('replica', { position: at(4500) }));
+    expect(successors(lab.state)).to.deep.equal([S(7)]);
   });
 
   describe('with a server that has only just joined', () => {
