@@ -58,7 +58,7 @@ describe('the master that a Redis replica follows', () => {
     await pass(61, toMaster);
     expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal('lost');
     expect(await unfence()).to.include({ isDone: false });
-    const command = ['CONFIG', 'SET', 'port', String(master.port)];
+    const command = ['CONFIG', 'SET', 'port', String(master.port)] as const;
     await askRedis({ address: master.host, port: master.port + 1, command, timeoutMs: TIMEOUT_MS });
     expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal(undefined);
     done(await unfence());
