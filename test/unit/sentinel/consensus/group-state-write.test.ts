@@ -155,6 +155,8 @@ describe('the high-water mark', () => {
     ['is kept while its successor is being promoted', {}, { version: 2, ...plan }, highWaterMark],
     ['is kept after a rollback to the same master', { ...plan, phase: 'switchover' }, { version: 2 }, highWaterMark],
     ['is kept when the missed versions have promoted no server', {}, { version: 3 }, highWaterMark],
+    ['is kept when they are of the same leader', {}, { epoch: E(1), version: 3 }, highWaterMark],
+    ['is forgotten when they name another master', {}, { version: 3, master: S(7) }, null],
     ['is forgotten when they have promoted the same master again', {}, { version: 5, firstPosition }, null],
     ['is forgotten when they have promoted another server', {}, { version: 3, master: S(7), firstPosition }, null],
     [
