@@ -132,6 +132,22 @@ describe('quorate-process', () => {
     });
   }
 
+  it('finds each of several servers, and one that starts after the search', async () => {
+    const program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers });
+    const find = (wanted: number) => program.ask(`find 127.0.0.1:${wanted}`, TIMEOUT_MS);
+    const found = (index: number) => ({ isAnswered: true, line: `done ${children[index]?.pid}` });
+    try {
+      await listen('127.0.0.1');
+      const first = port;
+      await listen('127.0.0.1');
+      expect([await find(port), await find(first)]).to.deep.equal([found(1), found(0)]);
+      await listen('127.0.0.1');
+      expect([await find(port), await find(first)]).to.deep.equal([found(2), found(0)]);
+    } finally {
+      await program.close();
+    }
+  });
+
   it('finds no process at another address or port', async () => {
     await listen('127.0.0.1');
     for (const address of [`127.0.0.2:${port}`, `127.0.0.1:${port + 1}`, `[::1]:${port}`]) {
