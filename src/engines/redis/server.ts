@@ -148,6 +148,7 @@ function accessTo(options: RedisServerOptions): AuditOptions {
       routes,
       memberAt: (id) => identities.memberAt(id),
       isTls: tls !== null,
+      isLocal: host === options.resolver?.self.address,
       timers,
       onOtherListener: options.onOtherListener,
     }),
@@ -173,7 +174,7 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     timers,
     auditPace,
     audit: (request) => audit(access, request),
-    otherFindings: () => [...(nextStart?.findings ?? []), ...movedPortOf(access)],
+    otherFindings: () => [...(nextStart?.findings ?? []), ...movedPortOf(access), ...forwardedPortOf(access)],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
@@ -184,7 +185,8 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
-    const report = movedPortOf(access).length === 0 ? result : ({ ...result, watchdog: 'lost' } as const);
+    const watchdog = peer.route?.watchdog;
+    const report = watchdog === undefined ? result : { ...result, watchdog };
     return isAudited ? withFindings(report) : report;
   };
 }
@@ -195,6 +197,15 @@ function movedPortOf({ route, address }: AuditOptions): readonly Finding[] {
   if (port === null) return [];
   const problem = `has moved to port ${port}, where no watchdog can stop it`;
   return [{ problem, hint: `set its port back to ${address.port}, or restart it`, isUnpromotable: true }];
+}
+
+function forwardedPortOf({ route }: AuditOptions): readonly Finding[] {
+  const address = route?.forwardedTo ?? null;
+  if (address === null) return [];
+  const problem = `is forwarded to ${address}, where no watchdog can stop it, so a failover after the loss of its host must be forced`;
+  return [
+    { problem, hint: "run the server in the monitor's network namespace, as with --network host", isNotice: true },
+  ];
 }
 
 async function close({ server, profiles, routes }: RedisServerOptions, session: Session, { nextStart }: Observers) {

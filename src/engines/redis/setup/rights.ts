@@ -17,6 +17,7 @@ const NEEDS: readonly (readonly [rule: string, command: Command, isOptional?: tr
   ['+ping', ['PING']],
   ['+replicaof', ['REPLICAOF', 'none', 'none']],
   ['+client|setname', ['CLIENT', 'SETNAME', 'none'], true],
+  ['+client|info', ['CLIENT', 'INFO'], true],
   ['+client|kill', ['CLIENT', 'KILL', 'TYPE', 'none']],
   ['+client|pause', ['CLIENT', 'PAUSE', 'none']],
   ['+client|unpause', ['CLIENT', 'UNPAUSE']],

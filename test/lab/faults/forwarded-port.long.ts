@@ -1,0 +1,53 @@
+import { expect } from 'chai';
+import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { useLab } from '../../kit/lab/use-lab.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+/** As `docker run -p 6379:6390` does, these rules change the port before the packet filter sees it. */
+const forwarding = (address: string) => `table ip forwarding {
+  chain prerouting { type nat hook prerouting priority -100; ip daddr ${address} tcp dport 6379 dnat to :6390; }
+  chain output { type nat hook output priority -100; ip daddr ${address} tcp dport 6379 dnat to :6390; }
+}
+`;
+/** Several times what a failover takes after the loss of a host. */
+const OBSERVE_MS = 20_000;
+
+describe('a master behind a forwarded port', () => {
+  let lab: Lab;
+  // Redis itself would never refuse the writes.
+  useLab({ program: quoratedProgram({ min_healthy_replicas: 0 }) }, (opened) => (lab = opened));
+
+  const write = (host: LabHost) => host.ask('redis', 'SET', 'key', '1').catch(String);
+  const writers = async () => {
+    const replies = await Promise.all(lab.hosts.map(write));
+    return lab.hosts.filter((_, index) => replies[index] === 'OK').map(({ number }) => number);
+  };
+
+  it('is replaced only when its own monitor has seen it stop', async () => {
+    const old = await lab.master();
+    old.monitor.kill('SIGKILL');
+    await old.monitor.ended();
+    await old.ask('redis', 'CONFIG', 'SET', 'port', '6390');
+    runTool('ip', [...old.inside.slice(1), 'nft', '-f', '-'], forwarding(old.address));
+    await old.monitor.restart();
+    const table = async () => (await tsOn(old, 'show', 'server')).stdout;
+    await waitFor('the status and its note', async () => /unfenceable.*is forwarded to/s.test(await table()));
+
+    old.monitor.kill('SIGKILL');
+    const others = lab.hosts.filter((host) => host !== old).map(({ number }) => number);
+    lab.cut(between([old.number], others));
+    for (const endMs = timers.nowMs() + OBSERVE_MS; timers.nowMs() < endMs; await pause(timers, 200))
+      expect(await writers()).to.deep.equal([old.number]);
+
+    lab.heal();
+    await old.monitor.restart();
+    old.server?.kill('SIGKILL');
+    await waitFor('another master', async () => (await writers()).length === 1, 40_000);
+  });
+});
