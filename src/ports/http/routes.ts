@@ -31,6 +31,7 @@ import { afterScan } from '../../net/client-limits/group-scan.js';
 import { parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
+import { managedByHelm } from '../../texts/pod-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
 import { operatorText } from '../../texts/request-text.js';
 import {
@@ -728,6 +729,7 @@ async function submit({ supervisor, group }: GroupCall, change: Change): Promise
 function requireDispensable({ supervisor, group }: GroupCall, address: string): void {
   const risks = supervisor.cluster.departureRisks(group, parseAddress(address).host);
   if (risks.length === 0) return;
+  if (supervisor.namespace !== undefined) throw managedByHelm();
   throw new AppError('E_UNSAFE', risks.join('\n'), {
     hint: 'Add another host first. To accept this instead, use the command "remove host" with --force.',
   });
