@@ -37,6 +37,18 @@ describe('members over HTTP', () => {
     expect(bed.supervisor.requests[0]?.change).to.deep.equal({ kind: 'remove', monitor: M8, server: S8 });
   });
 
+  for (const [where, namespace, advice] of [
+    ['on a host', undefined, '--force'],
+    ['in a pod', 'default', 'helm upgrade'],
+  ] as const) {
+    it(`refuse a removal that would end a guarantee, with advice that works ${where}`, async () => {
+      Object.assign(bed.supervisor, { namespace });
+      bed.supervisor.cluster.departureRisks = () => ['this ends a guarantee'];
+      expect(errorOf(await ask(bed, REMOVE, { method: 'POST', body: { host: '10.0.0.7' } })).hint).to.include(advice);
+      expect(bed.supervisor.requests).to.deep.equal([]);
+    });
+  }
+
   const mistakes: readonly [string, string, unknown, string][] = [
     ['no host', ADD, {}, 'E_USAGE'],
     ['a host and an arbiter', ADD, { host: '10.0.0.8', arbiter: '10.0.0.9' }, 'E_USAGE'],
