@@ -42,6 +42,8 @@ export interface Host {
   busyMs: number;
   /** The end of the burst that was running when `busyMs` last changed. */
   busyUntilMs: number;
+  /** The changes of its links that the process has yet to notice, oldest first. */
+  linkChanges: Input[];
   /** Work that has queued up while the process is paused (SIGSTOP); null while it runs. */
   inbox: (() => void)[] | null;
   /** The group's steps that wait for their turn, while the links are served; null if there is no backlog. */
@@ -100,6 +102,7 @@ export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clo
     diskJitterMs: 0,
     busyMs: 0,
     busyUntilMs: 0,
+    linkChanges: [],
     inbox: null,
     backlog: null,
     batch: null,

@@ -80,6 +80,7 @@ export class Processes {
     host.wantedLinks.clear();
     Object.assign(host, {
       incarnation: host.incarnation + 1,
+      linkChanges: [],
       tickAtMs: { group: 0, links: 0 },
       startedAtMs: scheduler.now,
       awakeSinceMs: scheduler.now,
@@ -184,8 +185,14 @@ export class Processes {
     if (this.#first !== this || a === b) return;
     if (a.state === null || b.state === null || !this.#cluster.network.isOpen(a.n, b.n)) return;
     if (!a.wantedLinks.has(b.monitor) || !b.wantedLinks.has(a.monitor)) return;
-    this.#later(a, NOTICE_MS, () => this.feed(a, { kind: 'linked', peer: b.monitor }));
-    this.#later(b, NOTICE_MS, () => this.feed(b, { kind: 'linked', peer: a.monitor }));
+    this.#changeLink(a, { kind: 'linked', peer: b.monitor });
+    this.#changeLink(b, { kind: 'linked', peer: a.monitor });
+  }
+
+  /** As in src/net/peers/links.ts, the changes keep their order, even if the process stops being busy between two. */
+  #changeLink(host: Host, change: Input): void {
+    host.linkChanges.push(change);
+    this.#later(host, NOTICE_MS, () => this.feed(host, host.linkChanges.shift() ?? change));
   }
 
   #updateLink(host: Host, { kind, peer }: Extract<Effect, { kind: 'link' | 'unlink' }>): void {
@@ -210,7 +217,7 @@ export class Processes {
   /** Reports a lost link to `host`. `isClosed` means that the peer closed it, as when its process exits. */
   unlink(host: Host, peer: Host, isClosed: boolean): void {
     if (this.#first !== this) return;
-    this.#later(host, NOTICE_MS, () => this.feed(host, { kind: 'unlinked', peer: peer.monitor, isClosed }));
+    this.#changeLink(host, { kind: 'unlinked', peer: peer.monitor, isClosed });
   }
 
   feed(host: Host, input: Input): void {
