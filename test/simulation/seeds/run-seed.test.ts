@@ -129,6 +129,7 @@ describe('a simulated world', () => {
     [51_001_560, MIXED, 'one of 100 masters hangs, and the reports of its replicas are old'],
     [52_014_216, MIXED, 'a monitor restarts with a longer lease, and gets the reply to a request of its last run'],
     [54_005_588, MIXED, 'a monitor restarts just as a busy peer becomes idle'],
+    [54_011_903, MIXED, 'a voter loses its disk, which alone had the length of a raised lease'],
     [908_000_582, {}, 'only one monitor remembers the lineage that the master has left'],
     [908_002_142, {}, 'the monitor of a replica has an old high-water mark, and the others accept the master'],
   ] as const) {

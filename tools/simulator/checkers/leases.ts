@@ -25,7 +25,9 @@ export function watchLeases(cluster: Cluster): Observer {
     },
     onStateLost: (host) => {
       assumptions.observer.onStateLost?.(host);
-      longest.set(host.monitor, longestOf(cluster));
+      // The lost disk may have been the only one yet with the length of its promise. A vote still ends that promise.
+      const leftMs = (promises.get(host.monitor)?.untilMs ?? 0) - cluster.scheduler.now;
+      longest.set(host.monitor, Math.max(longestOf(cluster), leftMs * host.clock.rate));
     },
     onStored: (host, record) => {
       assumptions.observer.onStored?.(host, record);
