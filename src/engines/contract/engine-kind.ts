@@ -126,6 +126,8 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly lease?: { readonly lengthMs: number };
   /** The servers must never be reconfigured. Default: true. */
   readonly isWatched?: boolean;
+  /** The group has `watchdog: false`. */
+  readonly isWatchdogOff?: boolean;
 }
 
 export interface ServerAccess {

@@ -204,8 +204,8 @@ export interface EngineServer extends WatchedServer {
   runJob?(job: Job, control: JobControl): Promise<JobResult>;
   /** Reports the server's PID on each new connection. Only for servers that consist of one process. */
   onProcess?(listener: (processId: number) => void): void;
-  /** Whether the probes have found a Unix socket or a second port. Only together with `onProcess`. */
-  hasOtherListener?(): boolean;
+  /** Whether it has a Unix socket, a second port or a forwarded one; null if unknown. Only together with `onProcess`. */
+  hasOtherListener?(): boolean | null;
   /** The local server's processes, if the engine controls them itself. */
   readonly process?: ServerProcess;
   /** Waits once more for a program to stop its work. Only for engines that control no process. */

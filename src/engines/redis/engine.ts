@@ -27,6 +27,8 @@ export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly localAddress?: string | undefined;
   /** False (the default) in a watched group, whose servers must never be reconfigured. */
   readonly hasLeases?: boolean;
+  /** Whether the group has `watchdog: false`. Default: false. */
+  readonly isWatchdogOff?: boolean;
   /** Whether to check periodically that the servers could fail over. Default: false. */
   readonly isAudited?: boolean;
   /** Default: no audit waits for another. */
@@ -43,6 +45,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
   const limits = new MasterLimits(options);
   const identities = options.identities ?? new IdentityCheck({ timers: options.timers });
   let hasGroupState = false;
+  let isWatchdogOff = options.isWatchdogOff === true;
   const { shared, log } = options.home ?? {};
   const upkeep = shared && {
     inspector: () => shared('redis-files', () => openFileInspector(options.timers)),
@@ -59,6 +62,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
         routes,
         limits,
         identities,
+        isWatchdogOff: () => isWatchdogOff,
         onOtherListener: () => onOtherListener?.(server),
         auth: options.auth,
         tls,
@@ -80,7 +84,10 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
       refusalOf(options, server, { limits: limits.of(server), processId: processIds.get(server) ?? 0 }),
     onOtherListener: (listener) => void (onOtherListener = listener),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
-    reconfigure: ({ engineKeys }) => void (limits.replicaTimeoutSeconds = Number(engineKeys['replica_timeout']) / 1000),
+    reconfigure: (settings) => {
+      limits.replicaTimeoutSeconds = Number(settings.engineKeys['replica_timeout']) / 1000;
+      isWatchdogOff = settings.isWatchdogOff === true;
+    },
     noteGroup: (group) => identities.noteGroup(group),
     noteLease: (lease) => {
       ({ hasGroupState } = lease);

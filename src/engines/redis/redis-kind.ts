@@ -42,7 +42,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
     'Each redis.conf is rewritten, without the include of redis-managed.conf.',
     'The monitors no longer tell Sentinel clients where the master is.',
   ],
-  open: ({ auth, tls, engineKeys, servers, isWatched = true }, caller) =>
+  open: ({ auth, tls, engineKeys, servers, isWatched = true, isWatchdogOff = false }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
@@ -50,6 +50,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
       identities: new IdentityCheck(caller, servers),
       hasLeases: !isWatched,
+      isWatchdogOff,
       isAudited: caller.home !== undefined,
       ...caller,
     }),

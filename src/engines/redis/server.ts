@@ -12,7 +12,6 @@ import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence, withholdFullSyncs } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
-import type { Finding } from './audit/finding.js';
 import type { Profiles } from './audit/fit.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
@@ -24,6 +23,7 @@ import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
+import { Listeners, type ListenersOptions } from './session/listeners.js';
 import { probe, ping } from './session/probe.js';
 import { Route, type Routes } from './session/routes.js';
 import { changePassword } from './actions/password.js';
@@ -33,7 +33,10 @@ import { createSession, sightingOf, type RedisPeer, type Session, type SessionOp
 import type { AuditPace } from '../contract/audit-pace.js';
 import type { IdentityCheck, Sighting } from '../contract/identity-check.js';
 
-export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Resolving {
+export interface RedisServerOptions
+  extends Omit<SessionOptions, 'address'>,
+    Pick<ListenersOptions, 'isWatchdogOff' | 'onOtherListener'>,
+    Resolving {
   /** The source address for connections. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
   readonly server: ServerId;
@@ -44,7 +47,6 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'>, Res
   readonly routes: Routes;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
-  readonly onOtherListener: () => void;
   /** Absent unless a monitor leads the group. */
   readonly inspectInTurn?: Mutex | undefined;
   /** Absent unless the caller is a monitor. */
@@ -57,11 +59,13 @@ const REINIT_MS = 10_000;
 const ANEW = { keepsClients: false, isFull: true };
 
 export function createRedisServer(options: RedisServerOptions): EngineServer {
-  const { server, limits } = options;
-  const access = accessTo(options);
+  const { server, limits, tls, timers, isWatchdogOff, onOtherListener } = options;
+  const isLocal = isOwn(options);
+  const listeners = new Listeners({ server, isTls: tls !== null, isLocal, timers, isWatchdogOff, onOtherListener });
+  const access = accessTo(options, listeners);
   const session = createSession(access);
   const upstream = upstreamFinder(options, session);
-  const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(options.timers) };
+  const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(timers), listeners };
   const report = reporter(options, access, observers);
   const query = querier(options, session);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
@@ -90,8 +94,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       let given = limits.of(server, waivedReplicas);
       // Limits found on a writable server are the operator's, also after a restart of the monitor.
       const task = async (peer: RedisPeer): Promise<ActionResult> => {
-        const [moved] = movedPortOf(access);
-        if (moved !== undefined) return notDone(`${moved.problem}; ${moved.hint}`);
+        const { moved } = listeners;
+        if (moved !== null) return notDone(`${moved.problem}; ${moved.hint}`);
         const found = limitsIn(await peer.link.call(...READ_LIMITS));
         if (found !== null && !isFence(found)) {
           await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
@@ -119,13 +123,18 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
-    hasOtherListener: () => access.route?.hasOtherListener === true,
+    hasOtherListener: () => listeners.hasOther,
     close: () => close(options, session, observers),
   };
 }
 
+/** Whether the server is this monitor's own, and not another monitor's. */
+function isOwn({ server, resolver }: RedisServerOptions): boolean {
+  return splitAddress(server).host === resolver?.self.address;
+}
+
 /** Also offers the server to the other monitors' identity checks. */
-function accessTo(options: RedisServerOptions): AuditOptions {
+function accessTo(options: RedisServerOptions, listeners: Listeners): AuditOptions {
   const { server, profiles, routes, identities, auth, tls, renamed, clientName, timers, hasLeases = false } = options;
   const { host, port } = splitAddress(server);
   const address = { host, port, localAddress: options.localAddress, resolver: options.resolver };
@@ -148,64 +157,48 @@ function accessTo(options: RedisServerOptions): AuditOptions {
       routes,
       memberAt: (id) => identities.memberAt(id),
       isTls: tls !== null,
-      isLocal: host === options.resolver?.self.address,
+      listeners,
       timers,
-      onOtherListener: options.onOtherListener,
     }),
   };
 }
 
 /** Null for the server of another monitor. */
-function nextStartOf({ server, resolver, timers, upkeep }: RedisServerOptions): NextStart | null {
-  if (upkeep === undefined || splitAddress(server).host !== resolver?.self.address) return null;
-  return new NextStart({ ...upkeep, server: listenerOf(server, resolver.self), timers });
+function nextStartOf(options: RedisServerOptions): NextStart | null {
+  const { server, resolver, timers, upkeep } = options;
+  if (upkeep === undefined || !isOwn(options)) return null;
+  return new NextStart({ ...upkeep, server: listenerOf(server, resolver?.self), timers });
 }
 
 interface Observers {
   readonly nextStart: NextStart | null;
   readonly tallyLog: TallyLog;
+  readonly listeners: Listeners;
 }
 
 /** A probe that adds the audit's findings, and records the server's original settings in the same round trip. */
-function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart, tallyLog }: Observers) {
+function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart, tallyLog, listeners }: Observers) {
   const { server, limits, timers, isAudited, auditPace } = options;
   const withFindings = createAuditor({
     server,
     timers,
     auditPace,
     audit: (request) => audit(access, request),
-    otherFindings: () => [...(nextStart?.findings ?? []), ...movedPortOf(access), ...forwardedPortOf(access)],
+    otherFindings: () => [...(nextStart?.findings ?? []), ...listeners.findings],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
-      options.hasLeases === true ? peer.route?.readListeners(peer.link, peer.identity.runId) : null,
+      options.hasLeases === true ? listeners.read(peer.link, peer.identity.runId) : null,
       probe(peer),
       limits.found?.note(server, peer.link),
     ]);
     if (result.kind !== 'answered') return result;
     nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
-    const watchdog = peer.route?.watchdog;
+    const { watchdog } = listeners;
     const report = watchdog === undefined ? result : { ...result, watchdog };
     return isAudited ? withFindings(report) : report;
   };
-}
-
-/** Both watchdogs find a server by its port, so a server that has left that port must not accept writes. */
-function movedPortOf({ route, address }: AuditOptions): readonly Finding[] {
-  const port = route?.movedToPort ?? null;
-  if (port === null) return [];
-  const problem = `has moved to port ${port}, where no watchdog can stop it`;
-  return [{ problem, hint: `set its port back to ${address.port}, or restart it`, isUnpromotable: true }];
-}
-
-function forwardedPortOf({ route }: AuditOptions): readonly Finding[] {
-  const address = route?.forwardedTo ?? null;
-  if (address === null) return [];
-  const problem = `is forwarded to ${address}, where no watchdog can stop it, so a failover after the loss of its host must be forced`;
-  return [
-    { problem, hint: "run the server in the monitor's network namespace, as with --network host", isNotice: true },
-  ];
 }
 
 async function close({ server, profiles, routes }: RedisServerOptions, session: Session, { nextStart }: Observers) {
@@ -228,10 +221,11 @@ function promoter({ server, limits }: RedisServerOptions, act: ReturnType<typeof
   };
 }
 
-function querier({ server, resolver, timers, inspectInTurn: inTurn }: RedisServerOptions, session: Session) {
-  const isInspected = inTurn !== undefined && splitAddress(server).host === resolver?.self.address;
+function querier(options: RedisServerOptions, session: Session) {
+  const { server, resolver, timers, inspectInTurn: inTurn } = options;
+  const isInspected = inTurn !== undefined && isOwn(options);
   const detect =
-    isInspected && createRestoreDetector({ server: listenerOf(server, resolver.self), session, timers, inTurn });
+    isInspected && createRestoreDetector({ server: listenerOf(server, resolver?.self), session, timers, inTurn });
   return (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
     const result = session.run({ kind: 'query', timeoutMs, task, otherwise: resultOf });
     return detect === false ? result : result.then(detect);

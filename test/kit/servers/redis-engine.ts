@@ -3,6 +3,7 @@
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import { createRedisEngine, type RedisEngineOptions } from '../../../src/engines/redis/engine.js';
 import type { ServerId } from '../../../sentinel/index.js';
+import type { Resolver } from '../../../src/platform/endpoint/resolver.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 
 export const TIMEOUT_MS = 5000;
@@ -33,6 +34,12 @@ export function attacher({ minReplicas = 0, ...options }: Options = {}): (id: Se
     attached.add(server);
     return server;
   };
+}
+
+/** Makes the server at this address the local one. */
+export function resolverOf(address: string): Resolver {
+  const find = (host: string) => Promise.resolve(host);
+  return { self: { address, listen: null }, localAddress: () => address, addressesOf: (host) => [host], find };
 }
 
 export async function closeAttached(): Promise<void> {

@@ -1,6 +1,6 @@
 // A TCP server on its own loopback address, whose connections the test handles.
 
-import { createServer, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { freshHost } from './loopback.js';
 
@@ -26,4 +26,13 @@ export async function listenAs(onConnection: (socket: Socket) => void, host = fr
       await new Promise((resolve) => server.close(resolve));
     },
   };
+}
+
+/** Passes each connection on, as a proxy or a container's published port does. */
+export function forwardTo(target: { readonly host: string; readonly port: number }, host: string): Promise<TcpStub> {
+  return listenAs((client) => {
+    const server = connect(target.port, target.host).on('error', () => client.destroy());
+    client.on('close', () => server.destroy());
+    client.pipe(server).pipe(client);
+  }, host);
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { makeCertificates } from '../../kit/certificates.js';
+import { resolverOf } from '../../kit/servers/redis-engine.js';
 import { freshRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 
 describe('the first probe of a Redis server', () => {
@@ -9,9 +10,15 @@ describe('the first probe of a Redis server', () => {
 
   /** Whether the engine has announced another listener by the end of the probe, and whether the server has one. */
   async function findingsWith(...lines: readonly string[]): Promise<readonly unknown[]> {
-    const { id } = await freshRedis(...lines);
+    const { id, host } = await freshRedis(...lines);
     const access = { auth: { user: null, password: null }, tls: null, clientName: 'test' };
-    const engine = createRedisEngine({ ...access, replicaTimeoutSeconds: 10, timers, hasLeases: true });
+    const engine = createRedisEngine({
+      ...access,
+      replicaTimeoutSeconds: 10,
+      timers,
+      hasLeases: true,
+      resolver: resolverOf(host),
+    });
     const named: string[] = [];
     engine.onOtherListener?.((server) => named.push(server));
     const server = engine.attach(id);

@@ -1,12 +1,12 @@
 // Recognizes the master that a replica follows. Servers may replicate through another port than the monitors use, as with
 // TLS beside a plain port, or through another network.
 
-import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
-import { canonicalHost, joinAddress, readAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { serverId, type ServerId } from '../../../../sentinel/index.js';
+import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { Timers } from '../../../platform/timers.js';
-import { parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
-import { isForbidding, settingOf, textOf } from '../connection/reply.js';
+import { settingOf } from '../connection/reply.js';
+import type { Listeners } from './listeners.js';
 import type { ReplicationReport } from './report.js';
 
 /** What the servers of one group know about each other. */
@@ -19,11 +19,8 @@ export interface RouteOptions {
   readonly memberAt: (id: ServerId) => ServerId;
   /** Whether the monitors use TLS. */
   readonly isTls: boolean;
-  /** Whether the server is on this monitor's host, whose watchdogs must cover its ports. */
-  readonly isLocal: boolean;
+  readonly listeners: Pick<Listeners, 'otherPort'>;
   readonly timers: Timers;
-  /** Called when the server is seen to accept clients on a Unix socket or a second port. */
-  readonly onOtherListener: () => void;
 }
 
 /** An address that is not the master's own, through which a replica has received its stream. */
@@ -32,32 +29,15 @@ interface Detour {
   readonly master: ServerId;
 }
 
-/** How one process was listening at its first probe. */
-interface Listeners {
-  readonly instance: string;
-  readonly port: number | null;
-  readonly hasSocket: boolean;
-  readonly forwardedTo: string | null;
-}
-
 /** A link that is down for this long, although the master responds, has failed. */
 const BROKEN_MS = 10_000;
 /** For this long after a report, a master counts as responding. */
 const RESPONDING_MS = 3000;
-/** How long a reading of the ports is used. For a local server that is less than the time between two reports. */
-const PORTS_FRESH_MS = { local: 500, remote: 60_000 };
 
 /** How one server replicates, and how it can be replicated from. */
 export class Route {
-  /** A Unix socket, a second port or a forwarded one, which the packet filter does not cover. */
-  hasOtherListener = false;
-  /** The port to which `CONFIG SET` has moved the running server, out of reach of its watchdog; otherwise null. */
-  movedToPort: number | null = null;
   readonly #options: RouteOptions;
-  #first: Listeners | null = null;
   #latest = { lineage: '', isMaster: false, atMs: Number.NEGATIVE_INFINITY };
-  /** Its TLS port if the monitors use the plain one, and conversely. 0 if it has none. */
-  #otherPort = { port: 0, atMs: Number.NEGATIVE_INFINITY };
   /** The detour that counts as following its master. */
   #accepted: Detour | null = null;
   /** The detour that worked last, to which a failed correction returns. */
@@ -101,27 +81,6 @@ export class Route {
     if (this.#hasFailed()) this.#accepted = null;
   }
 
-  /** Call with every probe. */
-  async readListeners(link: RedisLink, instance: string): Promise<void> {
-    const { server, isTls, isLocal, timers, onOtherListener } = this.#options;
-    const first = this.#first?.instance === instance ? this.#first : null;
-    const freshMs = PORTS_FRESH_MS[isLocal ? 'local' : 'remote'];
-    if (first !== null && this.movedToPort === null && timers.nowMs() - this.#otherPort.atMs < freshMs) return;
-    const [own, other, hasSocket, forwardedTo] = await Promise.all([
-      link.call('CONFIG', 'GET', isTls ? 'tls-port' : 'port'),
-      link.call('CONFIG', 'GET', isTls ? 'port' : 'tls-port'),
-      first?.hasSocket ?? link.call('CONFIG', 'GET', 'unixsocket').then((reply) => (settingOf(reply) ?? '') !== ''),
-      first === null && isLocal ? readForwarding(link, splitAddress(server).port) : null,
-    ]);
-    if (other.kind === 'error' && !isForbidding(other)) return;
-    const port = parseWhole(settingOf(own) ?? undefined);
-    this.#first = first ?? { instance, port, hasSocket, forwardedTo };
-    this.movedToPort = port === this.#first.port ? null : port;
-    this.#otherPort = { port: parseWhole(settingOf(other) ?? undefined) ?? 0, atMs: timers.nowMs() };
-    this.hasOtherListener = this.otherPort !== 0 || hasSocket || this.forwardedTo !== null;
-    if (this.hasOtherListener) onOtherListener();
-  }
-
   /** The port of the master that speaks the protocol with which this server replicates. */
   async portOf(master: ServerId, link: RedisLink): Promise<number> {
     const { routes, isTls } = this.#options;
@@ -139,19 +98,8 @@ export class Route {
     return failed.address;
   }
 
-  /** The address at which a local server really listens, if its port is forwarded, as into a container; otherwise null. */
-  get forwardedTo(): string | null {
-    return this.#first?.forwardedTo ?? null;
-  }
-
-  /** For the server's report. Undefined if the server is where the watchdogs look for it. */
-  get watchdog(): ServerReport['watchdog'] {
-    if (this.movedToPort !== null) return 'lost';
-    return this.forwardedTo === null ? undefined : 'bypassed';
-  }
-
   get otherPort(): number {
-    return this.#otherPort.port;
+    return this.#options.listeners.otherPort;
   }
 
   get lineage(): string {
@@ -202,12 +150,4 @@ export class Route {
     const isSameMaster = this.#options.routes.get(fallback.master)?.lineage === fallback.lineage;
     return isSameMaster && this.#ownerOf(link.address) === fallback.master ? fallback : null;
   }
-}
-
-/** The server's own end of this connection, if that is not the address to which the monitor has connected. */
-async function readForwarding(link: RedisLink, port: number): Promise<string | null> {
-  const own = readAddress(/\bladdr=(\S+)/.exec(textOf(await link.call('CLIENT', 'INFO')))?.[1] ?? '');
-  const isDirect =
-    own === null || (own.port === port && canonicalHost(own.host) === canonicalHost(link.address() ?? ''));
-  return isDirect ? null : joinAddress(own.host, own.port);
 }

@@ -1,26 +1,16 @@
-import { connect } from 'node:net';
 import { expect } from 'chai';
 import type { EngineServer } from '../../../../../src/engines/contract/engine.js';
-import type { Resolver } from '../../../../../src/platform/endpoint/resolver.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
-import { askRedis } from '../../../../../tools/local-hosts/redis-client.js';
 import { makeCertificates } from '../../../../kit/certificates.js';
 import { answered, done } from '../../../../kit/contract/engine-contract.js';
 import { waitForEqual, waitForLink } from '../../../../kit/servers/diverged-writes.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { attacher, PROMOTE, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 import { startRedis, freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
-import { listenAs } from '../../../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { closeAll } from '../redis-bed.js';
 
 const FOLLOW = { keepsClients: true, timeoutMs: TIMEOUT_MS };
-
-/** Makes the server at this address the local one. */
-function resolverOf(address: string): Resolver {
-  const find = (host: string) => Promise.resolve(host);
-  return { self: { address, listen: null }, localAddress: () => address, addressesOf: (host) => [host], find };
-}
 
 describe('the master that a Redis replica follows', () => {
   let skippedMs = 0;
@@ -55,38 +45,6 @@ describe('the master that a Redis replica follows', () => {
       expect(await targetOf(first)).to.equal(`${second.host}:6380`);
     } finally {
       await certificates.remove();
-    }
-  });
-
-  it('has no watchdog, and stays fenced, while its port is another one than at its start', async () => {
-    const master = await freshRedis();
-    const toMaster = attacher({ hasLeases: true, timers, resolver: resolverOf(master.host) })(master.id);
-    const unfence = () => toMaster.unfence({ timeoutMs: TIMEOUT_MS });
-    await pass(1, toMaster);
-    await master.cli('CONFIG', 'SET', 'port', String(master.port + 1));
-    expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal('lost');
-    expect(await unfence()).to.include({ isDone: false });
-    const command = ['CONFIG', 'SET', 'port', String(master.port)] as const;
-    await askRedis({ address: master.host, port: master.port + 1, command, timeoutMs: TIMEOUT_MS });
-    expect(answered(await toMaster.probe(TIMEOUT_MS)).watchdog).to.equal(undefined);
-    done(await unfence());
-  });
-
-  it('bypasses its watchdog if its port is forwarded, which only its local monitor reports', async () => {
-    const master = await freshRedis();
-    const host = freshHost();
-    const forwarder = await listenAs((client) => {
-      client.pipe(connect(master.port, master.host).on('error', () => client.destroy())).pipe(client);
-    }, host);
-    const reportAt = async (address: string) => {
-      const server = attacher({ hasLeases: true, resolver: resolverOf(address) })(forwarder.id);
-      return [answered(await server.probe(TIMEOUT_MS)).watchdog, server.hasOtherListener?.()];
-    };
-    try {
-      expect(await reportAt(host)).to.deep.equal(['bypassed', true]);
-      expect(await reportAt(freshHost())).to.deep.equal([undefined, false]);
-    } finally {
-      await forwarder.close();
     }
   });
 
