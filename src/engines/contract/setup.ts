@@ -52,6 +52,16 @@ export interface Preparation {
   readonly later: readonly string[];
   /** For a server that `quorate-process` serves; null if its process cannot be seen, as in a container. */
   readonly process?: ServerProcess | null;
+  /** Present if the server does not listen on the port by which its clients reach it, so no watchdog can stop it. */
+  readonly forwarding?: Forwarding | undefined;
+}
+
+export interface Forwarding {
+  readonly title: string;
+  /** The port on this host. */
+  readonly port: number;
+  /** Where the server really listens, as HOST:PORT. */
+  readonly target: string;
 }
 
 export interface ServerProcess {

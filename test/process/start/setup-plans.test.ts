@@ -10,6 +10,7 @@ import { applySteps } from '../../../src/platform/files/steps.js';
 import { whileListening } from '../../../src/cli/commands/setup/network.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { stopAllRedis, freshRedis, freshReplica } from '../../kit/servers/redis-server.js';
+import { forwardTo } from '../../kit/servers/tcp-stub.js';
 import { useTempDirectory } from '../../kit/temp-directory.js';
 
 const SILENT = { write: () => true };
@@ -63,6 +64,20 @@ describe('the plan of a join', () => {
     const given = { address: server.host, serverConfig: [join(server.dir, 'redis.conf')] };
     expect(await refusalOf(plan({ main: {} }, given))).to.equal('accepted');
     expect(await refusalOf(plan({ released: {} }, given))).to.include('found no running server for any group');
+  });
+
+  it('refuses a server behind a forwarded port, unless the group does without a watchdog', async () => {
+    const [server, address] = [await freshRedis('protected-mode no'), freshHost()];
+    const forwarder = await forwardTo(server, address);
+    const given = { address, serverConfig: [join(server.dir, 'redis.conf')] };
+    try {
+      expect(await refusalOf(plan({ main: {} }, given)))
+        .to.include(`no watchdog can be armed on this host: Redis on port 6379 is forwarded to ${server.id}`)
+        .and.include('--network host');
+      expect(await refusalOf(plan({ main: { watchdog: false } }, given))).to.equal('accepted');
+    } finally {
+      await forwarder.close();
+    }
   });
 
   it('tells an arbiter where to put a client certificate', async () => {

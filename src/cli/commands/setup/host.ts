@@ -154,7 +154,9 @@ export class Host {
     requireRoom(resolve(this.#dataDir));
     // Redis reads a file in the directory.
     const files = [...directorySteps(this.directory, 0o751), ...[...this.#planned.values()].flatMap(writeSteps)];
-    const config = isService(this.file) ? (this.#plannedFile ?? this.own)?.config : undefined;
+    const planned = (this.#plannedFile ?? this.own)?.config;
+    if (planned !== undefined) requireDirect(planned, servers);
+    const config = isService(this.file) ? planned : undefined;
     const ofUnit = config === undefined ? [] : [planProcessUnit(servers.flatMap(({ process }) => process ?? []))];
     const all = [...ofUnit, ...servers, ...(config === undefined ? [] : [planWatchdog(config, servers)])];
     return { steps: [...files, ...all.flatMap(({ steps }) => steps)], later: all.flatMap(({ later }) => later) };
@@ -188,12 +190,29 @@ function planWatchdog({ address, groups }: MonitorConfig, servers: readonly Prep
         `use a guard as the watchdog, and start servers fenced but not closed (${ofFilter}); see ${WITHOUT_NFTABLES}`,
       ],
     };
-  throw new AppError('E_SETUP', `no watchdog can be armed on this host: ${ofFilter}, and ${ofGuard}`, {
+  throw noWatchdog(
+    `${ofFilter}, and ${ofGuard}`,
+    'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN.',
+  );
+}
+
+/** Behind a forwarded port, a server could be neither stopped at the end of its lease nor closed at its start. */
+function requireDirect({ address, groups }: MonitorConfig, servers: readonly Preparation[]): void {
+  const ports = groups.flatMap((group) => (group.hasWatchdog === true ? [localPortOf(group, address)] : []));
+  const found = servers.flatMap(({ forwarding }) => forwarding ?? []).find(({ port }) => ports.includes(port));
+  if (found === undefined) return;
+  throw noWatchdog(
+    `${found.title} is forwarded to ${found.target}`,
+    "Run the server in this host's network namespace, as with docker run --network host instead of -p.",
+  );
+}
+
+function noWatchdog(reason: string, remedy: string): AppError {
+  return new AppError('E_SETUP', `no watchdog can be armed on this host: ${reason}`, {
     hint:
-      'Nothing was changed. Without a watchdog, a failover after the loss of a host needs ts failover --force. ' +
-      'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN. ' +
-      'Or let this host only vote, with ts join --arbiter. ' +
-      `Or accept that for the whole group, with ts setup --without-watchdog: ${WITHOUT_NFTABLES}`,
+      `Nothing was changed. ${remedy} Or let this host only vote, with ts join --arbiter. ` +
+      'Or do without a watchdog in the whole group, with ts setup --without-watchdog. A server that restarts is then ' +
+      `not closed, and a failover after the loss of a host needs ts failover --force: ${WITHOUT_NFTABLES}`,
   });
 }
 
