@@ -39,7 +39,10 @@ export function isAboutToAnswer(state: State, server: ServerId): boolean {
 
 /** The monitors that are present and get responses from the server. */
 export function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {
-  const isReached = ({ evidence, role }: View) => role !== null && (evidence === null || evidence === 'fenced');
   const reaching = viewsOf(state, server).filter(({ view }) => isReached(view));
   return new Set(reaching.map(({ monitor }) => monitor));
+}
+
+function isReached({ evidence, role }: View): boolean {
+  return role !== null && (evidence === null || evidence === 'fenced');
 }

@@ -1,5 +1,5 @@
 // A master without an armed watchdog: one that ran before its group was formed, one whose monitors are stopped on
-// purpose, or one whose watchdog is switched off or bypassed. The group state records that first, and no leader then
+// purpose, or one whose operator has switched the watchdog off. The group state records that first, and no leader then
 // replaces the master unless it is known to have stopped (leader/promotion.ts).
 
 import { isRuleOn } from '../model/config.js';
@@ -7,7 +7,7 @@ import { isAtRest, type Amendment } from '../model/group-state.js';
 import type { ServerId } from '../model/ids.js';
 import { localMaster, mayDisarm } from '../kernel/index.js';
 import type { Amendments } from '../state/leadership.js';
-import { healthOf, masterHealth, type State } from '../state/state.js';
+import { healthOf, type State } from '../state/state.js';
 import { currentPause } from '../maintenance/restrictions.js';
 import { masterMonitor } from '../members/members.js';
 import { isHeard } from '../members/presence.js';
@@ -30,7 +30,7 @@ export function firstDisarm(state: State, master: ServerId): Amendment {
 
 /** Whether the local master cannot be unfenced until a majority has stored that it has no watchdog. */
 export function awaitsDisarm(state: State): boolean {
-  return lacksWatchdog(state) && !mayDisarm(state);
+  return state.config.isWatchdogOff === true && !mayDisarm(state);
 }
 
 /** The amendment that the master's local monitor must make next, or null. */
@@ -55,9 +55,5 @@ export function isReadyToStop(state: State): boolean {
 
 /** An operator who stops the master's monitor during a pause means the master to go on. */
 export function wantsDisarm(state: State): boolean {
-  return lacksWatchdog(state) || (state.isStopping && currentPause(state) !== null);
-}
-
-function lacksWatchdog(state: State): boolean {
-  return state.config.isWatchdogOff === true || masterHealth(state)?.report?.watchdog === 'bypassed';
+  return state.config.isWatchdogOff === true || (state.isStopping && currentPause(state) !== null);
 }

@@ -108,8 +108,8 @@ export interface ServerReport {
   readonly role: 'master' | 'replica';
   /** Identity of the process: changes when the server is restarted. */
   readonly instance: string;
-  /** From its local monitor. `failing`: a watchdog does not work. `lost`: none has lately. `bypassed`: none ever can. */
-  readonly watchdog?: 'failing' | 'lost' | 'bypassed';
+  /** Added by its local monitor. `failing`: a watchdog of the server does not work. `lost`: none has for some time. */
+  readonly watchdog?: 'failing' | 'lost';
   /** Added by its local monitor. */
   readonly safeguards?: Safeguards;
   /** Its position in the lineage of writes; null if the engine cannot report it. */

@@ -23,6 +23,7 @@ import type { CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Caller, EngineSettings, Home, Identity, Relay } from '../engines/contract/engine-kind.js';
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
+import { AppError } from '../platform/errors.js';
 import type { Environment } from './environment.js';
 import { Guards } from './guards.js';
 import { AuditPace } from '../engines/contract/audit-pace.js';
@@ -116,6 +117,25 @@ export class GroupBuilder {
     });
     const lostAndFound = kind.hasData ? lostAndFoundOf(this.#options, group, await this.#lostStore) : null;
     return { engine, fencer, watchdogs, powerFence, mover, lostAndFound };
+  }
+
+  /**
+   * For a group without a group state. A server that no watchdog covers would be fenced for good, so the group is not
+   * started, and its servers stay as they are.
+   * @throws AppError E_CONFIG
+   */
+  async requireWatchdog(config: MonitorConfig, group: GroupConfig): Promise<void> {
+    const server = group.servers.find((each) => splitAddress(each).host === config.address);
+    const kind = this.#options.engineOf(group.engine);
+    if (group.hasWatchdog !== true || server === undefined || kind.elects === 'servers' || kind.actsFrom === 'own-host')
+      return;
+    const attached = kind.open({ ...group, isWatched: true }, this.#caller(config)).attach(server);
+    const bypass = await attached.findBypass?.(PROBE_TIMEOUT_MS);
+    await attached.close();
+    if (bypass === undefined || bypass === null) return;
+    throw new AppError('E_CONFIG', `no watchdog can be armed for ${group.name}: ${server} ${bypass.problem}`, {
+      hint: `The server was not changed. To fix this, ${bypass.hint}. Or give up the guarantee of never two masters with watchdog: false.`,
+    });
   }
 
   /** Null if the group has no virtual addresses. */

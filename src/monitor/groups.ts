@@ -234,12 +234,22 @@ export class Groups {
   async #build(all: readonly Wanted[], config: MonitorConfig, builder: GroupBuilder) {
     this.failures.clear();
     const built: (readonly [Wanted, GroupDependencies | WatchedDependencies])[] = [];
+    const fail = ({ key, config: { name } }: Wanted, error: unknown): void => {
+      this.failures.set(name, error);
+      this.#options.log.error({ group: key, reason: errorMessage(error) }, 'cannot start the group');
+    };
+    const unformed = all.filter(({ key }) => (this.#options.recordOf(key)?.groupState ?? null) === null);
+    await Promise.all(
+      unformed.map((wanted) =>
+        builder.requireWatchdog(config, wanted.config).catch((error: unknown) => fail(wanted, error)),
+      ),
+    );
     await mapInSlices(this.#options.timers, all, async (wanted) => {
+      if (this.failures.has(wanted.config.name)) return;
       try {
         built.push([wanted, await builder.build(config, wanted.config)]);
       } catch (error) {
-        this.failures.set(wanted.config.name, error);
-        this.#options.log.error({ group: wanted.key, reason: errorMessage(error) }, 'cannot start the group');
+        fail(wanted, error);
       }
     });
     return built;

@@ -442,12 +442,6 @@ export const MUTANTS: readonly Mutant[] = [
     'else if (false)',
   ),
   mutant(
-    'a master whose clients bypass its watchdog is recorded as disarmed',
-    'lease/disarm.ts',
-    " || masterHealth(state)?.report?.watchdog === 'bypassed'",
-    '',
-  ),
-  mutant(
     'a master counts as armed again only after an unfence has proven it',
     'lease/disarm.ts',
     "state.fence.watchdog === 'armed' && state.fence.state === 'unfenced' && holdsLease(state)",

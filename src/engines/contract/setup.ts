@@ -2,6 +2,7 @@
 // All of it runs as root, in the command and not in the monitor. Planning changes nothing.
 
 import type { Step } from '../../platform/files/steps.js';
+import type { Advice } from './engine.js';
 
 /** What the preparation needs of a group's settings. */
 export interface GroupEntry {
@@ -52,16 +53,15 @@ export interface Preparation {
   readonly later: readonly string[];
   /** For a server that `quorate-process` serves; null if its process cannot be seen, as in a container. */
   readonly process?: ServerProcess | null;
-  /** Present if the server does not listen on the port by which its clients reach it, so no watchdog can stop it. */
-  readonly forwarding?: Forwarding | undefined;
+  /** Present if no watchdog could stop the server, as behind a forwarded port. */
+  readonly bypass?: Bypass | undefined;
 }
 
-export interface Forwarding {
+/** `problem` completes a sentence that begins with `title`. */
+export interface Bypass extends Advice {
   readonly title: string;
-  /** The port on this host. */
+  /** The server's port on this host. */
   readonly port: number;
-  /** Where the server really listens, as HOST:PORT. */
-  readonly target: string;
 }
 
 export interface ServerProcess {

@@ -23,7 +23,7 @@ import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
-import { Listeners, type ListenersOptions } from './session/listeners.js';
+import { bypassIn, Listeners, readPath, type ListenersOptions } from './session/listeners.js';
 import { probe, ping } from './session/probe.js';
 import { Route, type Routes } from './session/routes.js';
 import { changePassword } from './actions/password.js';
@@ -94,8 +94,8 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       let given = limits.of(server, waivedReplicas);
       // Limits found on a writable server are the operator's, also after a restart of the monitor.
       const task = async (peer: RedisPeer): Promise<ActionResult> => {
-        const { moved } = listeners;
-        if (moved !== null) return notDone(`${moved.problem}; ${moved.hint}`);
+        const { obstacle } = listeners;
+        if (obstacle !== null) return notDone(`${obstacle.problem}; ${obstacle.hint}`);
         const found = limitsIn(await peer.link.call(...READ_LIMITS));
         if (found !== null && !isFence(found)) {
           await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
@@ -123,6 +123,10 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
+    findBypass: (timeoutMs) => {
+      const task = async ({ link }: RedisPeer) => bypassIn(await readPath(link, splitAddress(server).port));
+      return session.run({ kind: 'query', timeoutMs, task, otherwise: () => null });
+    },
     hasOtherListener: () => listeners.hasOther,
     close: () => close(options, session, observers),
   };
@@ -184,7 +188,7 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
     timers,
     auditPace,
     audit: (request) => audit(access, request),
-    otherFindings: () => [...(nextStart?.findings ?? []), ...listeners.findings],
+    otherFindings: () => [...(nextStart?.findings ?? []), ...(listeners.obstacle === null ? [] : [listeners.obstacle])],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
@@ -193,7 +197,8 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
       limits.found?.note(server, peer.link),
     ]);
     if (result.kind !== 'answered') return result;
-    nextStart?.note(peer.link, result);
+    // The file is found through the process that has the port. That of a proxy would lead to a file of the host.
+    if (listeners.isDirect) nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
     const { watchdog } = listeners;
     const report = watchdog === undefined ? result : { ...result, watchdog };

@@ -15,8 +15,8 @@ const forwarding = (address: string) => `table ip forwarding {
   chain output { type nat hook output priority -100; ip daddr ${address} tcp dport 6379 dnat to :6390; }
 }
 `;
-/** Several times what a failover takes after the loss of a host. */
-const OBSERVE_MS = 20_000;
+/** Longer than a lease. */
+const OBSERVE_MS = 8000;
 
 describe('a master behind a forwarded port', () => {
   let lab: Lab;
@@ -29,25 +29,29 @@ describe('a master behind a forwarded port', () => {
     return lab.hosts.filter((_, index) => replies[index] === 'OK').map(({ number }) => number);
   };
 
-  it('is replaced only when its own monitor has seen it stop', async () => {
+  const forward = async (host: LabHost) => {
+    await host.ask('redis', 'CONFIG', 'SET', 'port', '6390');
+    runTool('ip', [...host.inside.slice(1), 'nft', '-f', '-'], forwarding(host.address));
+  };
+
+  it('is fenced and replaced, and stays fenced when its monitor dies and its host is cut off', async () => {
     const old = await lab.master();
     old.monitor.kill('SIGKILL');
     await old.monitor.ended();
-    await old.ask('redis', 'CONFIG', 'SET', 'port', '6390');
-    runTool('ip', [...old.inside.slice(1), 'nft', '-f', '-'], forwarding(old.address));
+    await forward(old);
     await old.monitor.restart();
+    const isReplaced = async () => (await writers()).some((number) => number !== old.number);
+    await waitFor('another master', isReplaced, 60_000);
     const table = async () => (await tsOn(old, 'show', 'server')).stdout;
-    await waitFor('the status and its note', async () => /unfenceable.*is forwarded to/s.test(await table()));
+    await waitFor('the status and its note', async () => /not promotable.*is forwarded to/s.test(await table()));
+    expect((await tsOn(old, 'status')).stdout).to.match(/Unknown for .*never two masters/);
 
     old.monitor.kill('SIGKILL');
     const others = lab.hosts.filter((host) => host !== old).map(({ number }) => number);
     lab.cut(between([old.number], others));
     for (const endMs = timers.nowMs() + OBSERVE_MS; timers.nowMs() < endMs; await pause(timers, 200))
-      expect(await writers()).to.deep.equal([old.number]);
-
-    lab.heal();
-    await old.monitor.restart();
-    old.server?.kill('SIGKILL');
-    await waitFor('another master', async () => (await writers()).length === 1, 40_000);
+      expect(await writers())
+        .to.have.length(1)
+        .and.not.include(old.number);
   });
 });

@@ -6,6 +6,8 @@ import { makeCertificates } from '../../kit/certificates.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { runToEnd } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
+import { freshRedis } from '../../kit/servers/redis-server.js';
+import { forwardTo } from '../../kit/servers/tcp-stub.js';
 
 describe('quorated that cannot start', () => {
   let site: Site;
@@ -53,6 +55,22 @@ describe('quorated that cannot start', () => {
     );
     expect(output).to.match(/quorate-1\.yaml:\d+:\d+ +groups\[0\]\.max_lag: .*\(found "1mb"\); .*MB/);
     expect(existsSync(site.dataDir(1))).to.equal(false);
+  });
+
+  it('leaves a server behind a forwarded port as it is, and names the options', async () => {
+    const server = await freshRedis();
+    const forwarder = await forwardTo(server, site.address(1));
+    try {
+      const { code, output } = await start();
+      expect(code).to.equal(64);
+      expect(output)
+        .to.include(`is forwarded to ${server.id}`)
+        .and.include('--network host')
+        .and.include('watchdog: false');
+      expect(await server.cli('SET', 'key', '1')).to.equal('OK');
+    } finally {
+      await Promise.all([forwarder.close(), server.kill('SIGKILL')]);
+    }
   });
 
   /** The state file that a monitor has written. */

@@ -72,7 +72,7 @@ describe('the preparation of a host, which runs as root', () => {
   ] as const) {
     it(`is refused before any change if the data directory is on a tmpfs with ${options}`, async () => {
       const io = { stdout: { write: () => true }, stderr: { write: () => true }, env: {} };
-      const host = new Host(io, { config: at('quorate.yaml'), dataDir: at('data') } as HostOptions);
+      const host = new Host(io, { config: at('quorate.yaml'), dataDir: at('data') } as HostOptions, 'setup');
       await runCommand('mount', ['-t', 'tmpfs', '-o', options, 'quorate-test', at()]);
       try {
         expect(() => host.prepare([])).to.throw(problem);

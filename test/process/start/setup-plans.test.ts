@@ -42,7 +42,7 @@ describe('the plan of a join', () => {
     const members = { hosts: [`${other}:26379`], servers, admissions: [] };
     const inviter = { offer: async () => ({ content, members, running: [other] }), closedPorts: async () => [] };
     const options = { config: file(), dataDir: at(), address: freshHost(), ...given } as JoinOptions;
-    const host = new Host({ stdout: SILENT, stderr: SILENT, env: {} }, options);
+    const host = new Host({ stdout: SILENT, stderr: SILENT, env: {} }, options, 'join');
     return whileListening(other, [26_379, 8379, 6379], () => planJoin(host, options, inviter, other));
   }
 
@@ -73,7 +73,8 @@ describe('the plan of a join', () => {
     try {
       expect(await refusalOf(plan({ main: {} }, given)))
         .to.include(`no watchdog can be armed on this host: Redis on port 6379 is forwarded to ${server.id}`)
-        .and.include('--network host');
+        .and.include('--network host')
+        .and.include('--arbiter');
       expect(await refusalOf(plan({ main: { watchdog: false } }, given))).to.equal('accepted');
     } finally {
       await forwarder.close();

@@ -50,6 +50,9 @@ export interface LocalServer extends FoundServer {
   readonly engine: EngineName;
 }
 
+/** Whether this host creates the cluster, or joins one. */
+type Command = 'setup' | 'join';
+
 export class Host {
   /** The absolute path of quorate.yaml. */
   readonly file: string;
@@ -59,19 +62,25 @@ export class Host {
   /** From `--password-file`. */
   readonly currentPassword: string | null;
   readonly #options: HostOptions;
+  readonly #command: Command;
   readonly #dataDir: string;
   /** The files that `prepare` writes, by path. */
   readonly #planned = new Map<string, NewFile>();
   #plannedFile: HostFile | null = null;
 
   /** @throws AppError E_CONFIG if the file is invalid, E_SETUP if an earlier cluster has left its state */
-  constructor(io: Io, options: HostOptions) {
+  constructor(io: Io, options: HostOptions, command: Command) {
+    this.#command = command;
     this.#options = options;
     this.file = resolve(localConfigFile(io, options));
     this.directory = dirname(this.file);
     if (process.getuid?.() !== 0 && options.config === undefined)
       throw new AppError('E_SETUP', 'this command needs root', { hint: 'Run it with sudo.' });
     this.own = existsSync(this.file) ? readHostFile(this.file, { hostName: hostname() }) : null;
+    if (options.withoutWatchdog === true && this.own?.config.groups.some(({ hasWatchdog }) => hasWatchdog) === true) {
+      const hint = 'Nothing was changed. Run: ts config set watchdog false --force';
+      throw new AppError('E_USAGE', '--without-watchdog applies only to a new cluster', { hint });
+    }
     this.currentPassword = options.passwordFile === undefined ? null : readValueFile(options.passwordFile);
     const dataDir = options.dataDir ?? DEFAULT_DATA_DIR;
     if (isService(this.file) && resolve(dataDir) !== DEFAULT_DATA_DIR) {
@@ -151,14 +160,15 @@ export class Host {
    * @throws AppError E_SETUP if the monitor could not store its state, or no watchdog could be armed for a server
    */
   prepare(servers: readonly Preparation[]): Preparation {
+    const command = this.#command;
     requireRoom(resolve(this.#dataDir));
     // Redis reads a file in the directory.
     const files = [...directorySteps(this.directory, 0o751), ...[...this.#planned.values()].flatMap(writeSteps)];
     const planned = (this.#plannedFile ?? this.own)?.config;
-    if (planned !== undefined) requireDirect(planned, servers);
+    if (planned !== undefined) requireDirect(planned, servers, command);
     const config = isService(this.file) ? planned : undefined;
     const ofUnit = config === undefined ? [] : [planProcessUnit(servers.flatMap(({ process }) => process ?? []))];
-    const all = [...ofUnit, ...servers, ...(config === undefined ? [] : [planWatchdog(config, servers)])];
+    const all = [...ofUnit, ...servers, ...(config === undefined ? [] : [planWatchdog(config, servers, command)])];
     return { steps: [...files, ...all.flatMap(({ steps }) => steps)], later: all.flatMap(({ later }) => later) };
   }
 
@@ -178,7 +188,11 @@ export class Host {
 }
 
 /** A loopback cluster needs no check, because it cannot be partitioned. */
-function planWatchdog({ address, groups }: MonitorConfig, servers: readonly Preparation[]): Preparation {
+function planWatchdog(
+  { address, groups }: MonitorConfig,
+  servers: readonly Preparation[],
+  command: Command,
+): Preparation {
   const isNeeded = groups.some((group) => group.hasWatchdog === true && localPortOf(group, address) !== null);
   const ofFilter = isNeeded && !isLoopback(address) ? whyNoPacketFilter() : null;
   if (ofFilter === null) return { steps: [], later: [] };
@@ -192,27 +206,27 @@ function planWatchdog({ address, groups }: MonitorConfig, servers: readonly Prep
     };
   throw noWatchdog(
     `${ofFilter}, and ${ofGuard}`,
-    'Install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN.',
+    'install nftables, and use a kernel that has nf_tables; a container needs CAP_NET_ADMIN',
+    command,
   );
 }
 
 /** Behind a forwarded port, a server could be neither stopped at the end of its lease nor closed at its start. */
-function requireDirect({ address, groups }: MonitorConfig, servers: readonly Preparation[]): void {
+function requireDirect({ address, groups }: MonitorConfig, servers: readonly Preparation[], command: Command): void {
   const ports = groups.flatMap((group) => (group.hasWatchdog === true ? [localPortOf(group, address)] : []));
-  const found = servers.flatMap(({ forwarding }) => forwarding ?? []).find(({ port }) => ports.includes(port));
-  if (found === undefined) return;
-  throw noWatchdog(
-    `${found.title} is forwarded to ${found.target}`,
-    "Run the server in this host's network namespace, as with docker run --network host instead of -p.",
-  );
+  const found = servers.flatMap(({ bypass }) => bypass ?? []).find(({ port }) => ports.includes(port));
+  if (found !== undefined) throw noWatchdog(`${found.title} ${found.problem}`, found.hint, command);
 }
 
-function noWatchdog(reason: string, remedy: string): AppError {
+function noWatchdog(reason: string, remedy: string, command: Command): AppError {
+  const alternatives =
+    command === 'setup'
+      ? 'Or do without a watchdog: add --without-watchdog.'
+      : 'Or let this host only vote: add --arbiter. Or do without a watchdog in the whole group: on a member, run ts config set watchdog false --force, and get a new token with ts invite.';
+  const cost =
+    'Without one, a server that restarts is not closed, and a failover after the loss of a host needs ts failover --force';
   return new AppError('E_SETUP', `no watchdog can be armed on this host: ${reason}`, {
-    hint:
-      `Nothing was changed. ${remedy} Or let this host only vote, with ts join --arbiter. ` +
-      'Or do without a watchdog in the whole group, with ts setup --without-watchdog. A server that restarts is then ' +
-      `not closed, and a failover after the loss of a host needs ts failover --force: ${WITHOUT_NFTABLES}`,
+    hint: `Nothing was changed. To fix this, ${remedy}. ${alternatives} ${cost}: ${WITHOUT_NFTABLES}`,
   });
 }
 

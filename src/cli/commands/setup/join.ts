@@ -34,7 +34,7 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   const text = given ?? (tokenFile === undefined ? io.env['QUORATE_TOKEN'] : readValueFile(tokenFile));
   const token = readToken(text?.trim() ?? '');
   const monitor = parseMonitorAddress(address);
-  const host = new Host(io, options);
+  const host = new Host(io, options, 'join');
   const progress = new Progress(io, options, host.file);
   const inviter = new Inviter(io, monitor, token);
   if (token.clusterId !== null) requireCluster(host, token.clusterId);

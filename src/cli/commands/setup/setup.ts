@@ -30,7 +30,7 @@ type SetupOptions = HostOptions & InviteOptions & { readonly engine: string | un
 
 export async function setUp(io: Io, options: SetupOptions): Promise<number> {
   const terms = readTerms(options, 2);
-  const host = new Host(io, options);
+  const host = new Host(io, options, 'setup');
   const progress = new Progress(io, options, host.file);
   const authority = await authorityOf(host);
   const address = host.own?.config.address ?? (await chooseAddress(io, options.address));

@@ -34,7 +34,7 @@ export async function takeOver(io: Io, options: TakeoverOptions): Promise<number
     const hint = 'Omit --group, --engine, --server-config and --password-file.';
     throw new AppError('E_USAGE', '--from takes the groups, servers and passwords from its file', { hint });
   }
-  const host = new Host(io, options);
+  const host = new Host(io, options, 'setup');
   const progress = new Progress(io, options, host.file);
   if (host.own !== null && takeoverSource(host.own.data) === null)
     throw refusal(`this host belongs to a cluster already: see ${host.file}`, 'To add a host, run: ts invite');

@@ -9,7 +9,7 @@ interface Need {
   /** Arguments, if any, are deliberately invalid. */
   readonly args: Command;
   readonly name: string;
-  readonly purpose: 'promotion' | 'fence' | 'switchover' | 'restart' | 'watchdog';
+  readonly purpose: 'promotion' | 'fence' | 'switchover' | 'restart';
 }
 
 const NEEDS: readonly Need[] = [
@@ -20,7 +20,6 @@ const NEEDS: readonly Need[] = [
   { name: 'CLIENT PAUSE', args: ['CLIENT', 'PAUSE', 'none'], purpose: 'switchover' },
   { name: 'CLIENT UNPAUSE', args: ['CLIENT', 'UNPAUSE'], purpose: 'switchover' },
   { name: 'CLIENT KILL', args: ['CLIENT', 'KILL', 'TYPE', 'none'], purpose: 'switchover' },
-  { name: 'CLIENT INFO', args: ['CLIENT', 'INFO'], purpose: 'watchdog' },
 ];
 
 /**
@@ -33,7 +32,7 @@ export async function checkCommands(link: RedisLink, hasLeases: boolean): Promis
   if (isForbidding(begun)) return [forbidden(['MULTI'], CONSEQUENCES.promotion, true)];
   if (executed.kind === 'error') return [forbidden(['EXEC'], CONSEQUENCES.promotion, true)];
   if (begunAgain.kind === 'error') return [];
-  const needs = NEEDS.filter(({ purpose }) => hasLeases || (purpose !== 'fence' && purpose !== 'watchdog'));
+  const needs = NEEDS.filter(({ purpose }) => hasLeases || purpose !== 'fence');
   const replies = await Promise.all(needs.map(({ args }) => link.call(...args)));
   const missing = needs.filter((_, index) => isForbidding(replies[index] ?? null));
   const [worst] = missing;
@@ -47,7 +46,6 @@ const CONSEQUENCES: Readonly<Record<Need['purpose'], string>> = {
   fence: 'it cannot be promoted, and as a master it can only be fenced by blocking its port or killing it',
   restart: 'it forgets a new role when it restarts',
   switchover: 'a switchover from it fails or leaves its clients connected, and some full syncs from it cannot start',
-  watchdog: 'its monitor would not notice a forwarded port, behind which no watchdog can stop it',
 };
 
 function forbidden(names: readonly string[], consequence: string, isUnpromotable: boolean): Finding {

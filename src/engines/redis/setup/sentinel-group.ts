@@ -13,7 +13,7 @@ import { prepareTls } from '../connection/socket.js';
 import { administer, type Target } from './admin.js';
 import { readRedisConf } from './redis-conf.js';
 import { missingRights, type MissingRights } from './rights.js';
-import { planAdoption } from './setup.js';
+import { findBypass, planAdoption } from './setup.js';
 
 type Group = EngineSettings & { readonly name: string };
 
@@ -100,7 +100,12 @@ export async function planLocalServer(
   const file = info.get('config_file') ?? '';
   if (!existsSync(file)) {
     const advice = `leave ${server} as it is, because its redis.conf is not on this host; see docs/start/install.md#redis`;
-    return { steps: [], later: [advice] };
+    const target = targetOf(group, server);
+    return {
+      steps: [],
+      later: [advice],
+      bypass: await findBypass({ title: server, target }, loginOf(group), target.host),
+    };
   }
   const conf = { ...readRedisConf(file), address: targetOf(group, server) };
   return planAdoption(conf, loginOf(group), directory);

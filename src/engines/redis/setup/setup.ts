@@ -22,8 +22,8 @@ import {
 import { countText } from '../../../platform/values/measure-text.js';
 import {
   REPLACE_DATA_HINT,
+  type Bypass,
   type EngineSetup,
-  type Forwarding,
   type FoundServer,
   type MasterRequest,
   type Preparation,
@@ -37,8 +37,8 @@ import { renamedIn } from '../connection/renamed.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { FENCE_REPLICAS } from '../limits/write-limits.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
-import { readForwarding } from '../session/listeners.js';
-import { administer, LoginRefused, type Call } from './admin.js';
+import { bypassIn, readPath } from '../session/listeners.js';
+import { administer, LoginRefused, type Call, type Target } from './admin.js';
 import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
 import { isVerifiable, localTarget, pemsOf } from './tls.js';
 
@@ -96,7 +96,7 @@ interface Inspected extends Local {
   /** Whether it listens on the address by which the other hosts know this one. */
   readonly isListening: boolean;
   readonly process: ServerProcess | null;
-  readonly forwarding: Forwarding | undefined;
+  readonly bypass: Bypass | undefined;
 }
 
 async function planMaster(local: Local, request: MasterRequest): ReturnType<FoundServer['planMaster']> {
@@ -114,7 +114,7 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
     steps: configureSteps(server, { user: null, password }, request),
     later: [],
     process: server.process,
-    forwarding: server.forwarding,
+    bypass: server.bypass,
   };
 }
 
@@ -152,7 +152,7 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     ],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
     process: server.process,
-    forwarding: server.forwarding,
+    bypass: server.bypass,
   };
 }
 
@@ -176,7 +176,7 @@ export async function planAdoption(conf: RedisConf, login: RedisAuth, directory:
   const steps = configureSteps(server, login, { address, directory }, (changes) =>
     changes.filter(({ name }) => name.startsWith('repl-')),
   );
-  return { steps, later: [], process: server.process, forwarding: server.forwarding };
+  return { steps, later: [], process: server.process, bypass: server.bypass };
 }
 
 /** Whether the operator lets remote clients in without a password. Quorate never makes that so. */
@@ -219,8 +219,8 @@ async function inspect(local: Local, logins: readonly RedisAuth[], address: stri
     const info = parseInfo(textOf(await call('INFO')));
     const found = await readProcess(Number(info.get('process_id')));
     const process = found && { title: local.title, uid: found.uid, configFile: local.conf.file };
-    const forwarding = await findForwarding(local, login, address);
-    return { ...local, login, settings, isListening, info, process, forwarding };
+    const bypass = await findBypass({ title: local.title, target: local.conf.address }, login, address);
+    return { ...local, login, settings, isListening, info, process, bypass };
   };
   const server = await administer(local.conf.address, logins, read).catch((cause: unknown) => {
     const user = logins[0]?.user ?? null;
@@ -242,14 +242,17 @@ async function inspect(local: Local, logins: readonly RedisAuth[], address: stri
  * A rule may forward only the host's address, at which a server in protected mode does not answer, so both are tried. A
  * name may lead to a NAT router, which the monitor avoids.
  */
-async function findForwarding({ conf, title }: Local, login: RedisAuth, address: string) {
-  const hosts = isHostName(address) ? [conf.address.host] : [address, conf.address.host];
-  const { port } = conf.address;
+export async function findBypass(
+  { title, target }: { readonly title: string; readonly target: Target },
+  login: RedisAuth,
+  address: string,
+): Promise<Bypass | undefined> {
   const read = (host: string) =>
-    administer({ ...conf.address, host }, [login], (_call, _login, link) => readForwarding(link, port));
-  const targets = await Promise.all(hosts.map((host) => read(host).catch(() => null)));
-  const target = targets.find((each) => typeof each === 'string');
-  return target === undefined ? undefined : { title, port, target };
+    administer({ ...target, host }, [login], (_call, _login, link) => readPath(link, target.port));
+  const hosts = isHostName(address) ? [target.host] : [address, target.host];
+  const paths = await Promise.all(hosts.map((host) => read(host).catch(() => undefined)));
+  const [found] = paths.flatMap((path) => bypassIn(path) ?? []);
+  return found && { ...found, title, port: target.port };
 }
 
 function snapshotStep({ conf, title, login, settings }: Inspected): Step {

@@ -53,18 +53,6 @@ describe('a master whose watchdog is switched off', () => {
   });
 });
 
-describe('a master whose clients bypass its watchdog', () => {
-  it('is recorded as disarmed, and stays unfenced', () => {
-    const lab = afterFounding(true).grantLease().performed('unfence', 5);
-    expect(isDisarmed(lab)).to.equal(false);
-    lab.take();
-    lab.see(5, reportOf('master', { isFenced: false, watchdog: 'bypassed' }));
-    expect([isDisarmed(lab), lab.wanted('fence')]).to.deep.equal([true, []]);
-    stored(lab);
-    expect(commandOf(lab)).to.equal('disarm');
-  });
-});
-
 describe('a monitor that is stopping', () => {
   const leading = (): Lab => afterFounding(true).grantLease().performed('unfence', 5);
 

@@ -45,7 +45,6 @@ describe('the audit of a Redis server', () => {
     ['rename-command MULTI ""', 'run MULTI: it cannot be promoted'],
     ['user default on nopass ~* +@all -exec', 'run EXEC: it cannot be promoted'],
     ['user default on nopass ~* +@all -client|pause', 'run CLIENT PAUSE: a switchover'],
-    ['user default on nopass ~* +@all -client|info', 'run CLIENT INFO: its monitor would not notice a forwarded port'],
     ['replica-read-only no', 'accepts writes as a replica'],
   ] as const) {
     it(`finds the line ${line}`, async () => {

@@ -20,7 +20,10 @@ describe('the listeners of a Redis server', () => {
     return answered(await server.probe(TIMEOUT_MS));
   }
 
-  async function forwarded(server: RedisProcess, options: Parameters<typeof attach>[1] = {}): Promise<EngineServer> {
+  async function forwarded(
+    server: Pick<RedisProcess, 'host' | 'port'>,
+    options: Parameters<typeof attach>[1] = {},
+  ): Promise<EngineServer> {
     const host = freshHost();
     const forwarder = await forwardTo(server, host);
     forwarders.push(forwarder);
@@ -46,29 +49,33 @@ describe('the listeners of a Redis server', () => {
     done(await unfence());
   });
 
-  it('bypass its watchdog if its port is forwarded, which only its local monitor reports', async () => {
+  it('do the same while its port is forwarded, which only its local monitor reports', async () => {
     const master = await freshRedis();
-    const [local, remote] = [await forwarded(master), await forwarded(master, { resolver: resolverOf(freshHost()) })];
-    expect([(await reportOf(local)).watchdog, local.hasOtherListener?.()]).to.deep.equal(['bypassed', true]);
+    const local = await forwarded(master, { isAudited: true });
+    expect(await reportOf(local)).to.include({ watchdog: 'lost', isUnpromotable: true });
+    expect(await local.unfence({ timeoutMs: TIMEOUT_MS })).to.include({ isDone: false });
+    expect((await local.findBypass?.(TIMEOUT_MS))?.problem).to.include(`is forwarded to ${master.id}`);
+    const remote = await forwarded(master, { resolver: resolverOf(freshHost()) });
     expect((await reportOf(remote)).watchdog).to.equal(undefined);
   });
 
-  it('make a forwarded replica misconfigured, unless the group does without a watchdog', async () => {
-    const replica = await freshRedis(`replicaof ${freshHost()} 6379`);
-    const report = await reportOf(await forwarded(replica, { isAudited: true }));
-    expect(report.refusal).to.equal('misconfigured');
-    expect(report.concerns).to.have.length(1);
-    expect(report.concerns?.[0]).to.include({ word: 'misconfigured' }).and.not.have.property('isNotice');
-    const accepted = await reportOf(await forwarded(replica, { isAudited: true, isWatchdogOff: true }));
-    expect([accepted.refusal, accepted.concerns]).to.deep.equal([null, undefined]);
+  it('may be forwarded in a group that does without a watchdog', async () => {
+    const server = await forwarded(await freshRedis(), { isAudited: true, isWatchdogOff: true });
+    const { watchdog, concerns } = await reportOf(server);
+    expect([watchdog, concerns, server.hasOtherListener?.()]).to.deep.equal(['failing', undefined, true]);
+    done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
   });
 
-  it('are unknown while the ACL hides them, and are noticed once it no longer does', async () => {
+  it('count as forwarded while the ACL hides them, unless its process is seen to have the port', async () => {
     const master = await freshRedis('user default on nopass ~* +@all -client|info');
-    const server = await forwarded(master);
-    expect([(await reportOf(server)).watchdog, server.hasOtherListener?.()]).to.deep.equal([undefined, null]);
-    await master.cli('ACL', 'SETUSER', 'default', '+client|info');
-    expect((await reportOf(server)).watchdog).to.equal('bypassed');
+    const direct = attach(master.id, { ...led, resolver: resolverOf(master.host) });
+    expect([(await reportOf(direct)).watchdog, direct.hasOtherListener?.()]).to.deep.equal([undefined, false]);
+    await master.cli('CONFIG', 'SET', 'port', '6390');
+    const server = await forwarded({ ...master, port: 6390 }, { isAudited: true });
+    expect(await reportOf(server)).to.include({ watchdog: 'lost' });
+    const command = ['ACL', 'SETUSER', 'default', '+client|info'] as const;
+    await askRedis({ address: master.host, port: 6390, command, timeoutMs: TIMEOUT_MS });
+    expect((await reportOf(server)).concerns?.at(-1)?.text).to.include(`is forwarded to ${master.host}:6390`);
   });
 
   it('include a Unix socket that the ACL has hidden at first, on a port that has not moved', async () => {
