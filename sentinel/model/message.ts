@@ -201,6 +201,7 @@ export interface View {
   /** The lineage in which this monitor saw it before a restart, after which its position no longer shows its data. */
   readonly formerLineage?: string | undefined;
   readonly isRestored?: true | undefined;
+  readonly isUnpromotable?: true | undefined;
   /** Only from its local monitor, as in the report. */
   readonly isClosed?: true | undefined;
   /** This monitor has saved the server's diverged writes, or an operator has discarded them. */

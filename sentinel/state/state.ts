@@ -380,6 +380,7 @@ export function viewOf(state: Pick<State, 'now' | 'divergences' | 'guard'>, heal
     ...(provenLineage !== null && provenLineage !== report?.position?.lineage && { formerLineage: provenLineage }),
     ...(report?.isClosed && { isClosed: true }),
     ...(report?.isRestored && { isRestored: true }),
+    ...(report?.isUnpromotable && { isUnpromotable: true }),
     ...(isDiscardable(state, health) && { mayDiscard: true }),
     ...(activity !== null && { activity }),
   };

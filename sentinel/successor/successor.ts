@@ -291,7 +291,8 @@ function candidatesOf(state: State): readonly Candidate[] {
     const localMonitor = localMonitorOf(state, server);
     candidates.push({
       server,
-      report,
+      // Only the local monitor can see some obstacles, such as a forwarded port.
+      report: report && localView(state, server)?.isUnpromotable ? { ...report, isUnpromotable: true } : report,
       isReachable,
       place,
       isReachableByMajority: isReachable && mayBeReachableByMajority(state, server),

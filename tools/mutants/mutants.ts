@@ -388,6 +388,12 @@ export const MUTANTS: readonly Mutant[] = [
     'false',
   ),
   mutant(
+    'a server that its local monitor reports as unpromotable is no successor',
+    'successor/successor.ts',
+    'localView(state, server)?.isUnpromotable',
+    'false',
+  ),
+  mutant(
     'without a high-water mark, a successor is compared with the position at the last promotion',
     'successor/successor.ts',
     'mark ?? record.groupState?.firstPosition ?? null',

@@ -13,6 +13,7 @@ import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence, withholdFullSyncs } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
+import { bypassIn, Listeners, readPath, type ListenersOptions } from './audit/listeners.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
@@ -23,7 +24,6 @@ import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
 import type { MasterLimits } from './limits/master-limits.js';
 import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
-import { bypassIn, Listeners, readPath, type ListenersOptions } from './session/listeners.js';
 import { probe, ping } from './session/probe.js';
 import { Route, type Routes } from './session/routes.js';
 import { changePassword } from './actions/password.js';
@@ -86,27 +86,11 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
     withholdFullSyncs: (timeoutMs) => act(timeoutMs, withholdFullSyncs),
-    startsFenced: () => observers.nextStart?.isFenced === true,
+    startsFenced: () => listeners.isDirect && observers.nextStart?.isFenced === true,
     interrupt: (timeoutMs) => killScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { withholdsFullSyncs: true })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
-    unfence: async ({ timeoutMs, isWanted, waivedReplicas }) => {
-      let given = limits.of(server, waivedReplicas);
-      // Limits found on a writable server are the operator's, also after a restart of the monitor.
-      const task = async (peer: RedisPeer): Promise<ActionResult> => {
-        const { obstacle } = listeners;
-        if (obstacle !== null) return notDone(`${obstacle.problem}; ${obstacle.hint}`);
-        const found = limitsIn(await peer.link.call(...READ_LIMITS));
-        if (found !== null && !isFence(found)) {
-          await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
-          given = limits.of(server, waivedReplicas);
-        }
-        return unfence(peer, given, isWanted);
-      };
-      const result = await act(timeoutMs, task);
-      if (result.isDone) limits.noteGiven(server, given);
-      return result;
-    },
+    unfence: unfencer(options, act, listeners),
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { ...upstream(master), keepsClients })),
     copyDivergedWrites: copier(session, access, observers),
@@ -223,6 +207,30 @@ function promoter({ server, limits }: RedisServerOptions, act: ReturnType<typeof
   return ({ timeoutMs, ...request }) => {
     const saveLimits = limits.saver(server, SAVE_FRACTION * timeoutMs);
     return act(timeoutMs, (peer) => promote(peer, { ...request, saveLimits }));
+  };
+}
+
+function unfencer(
+  { server, limits }: RedisServerOptions,
+  act: ReturnType<typeof actor>,
+  listeners: Listeners,
+): EngineServer['unfence'] {
+  return async ({ timeoutMs, isWanted, waivedReplicas }) => {
+    let given = limits.of(server, waivedReplicas);
+    // Limits found on a writable server are the operator's, also after a restart of the monitor.
+    const task = async (peer: RedisPeer): Promise<ActionResult> => {
+      const { obstacle } = listeners;
+      if (obstacle !== null) return notDone(`${obstacle.problem}; ${obstacle.hint}`);
+      const found = limitsIn(await peer.link.call(...READ_LIMITS));
+      if (found !== null && !isFence(found)) {
+        await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
+        given = limits.of(server, waivedReplicas);
+      }
+      return unfence(peer, given, isWanted);
+    };
+    const result = await act(timeoutMs, task);
+    if (result.isDone) limits.noteGiven(server, given);
+    return result;
   };
 }
 

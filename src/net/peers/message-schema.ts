@@ -115,6 +115,7 @@ const view: z.ZodMiniType<View> = z.object({
   divergence: z.nullable(divergence),
   formerLineage: z.optional(name),
   isRestored: z.optional(z.literal(true)),
+  isUnpromotable: z.optional(z.literal(true)),
   isClosed: z.optional(z.literal(true)),
   mayDiscard: z.optional(z.literal(true)),
   activity: z.optional(

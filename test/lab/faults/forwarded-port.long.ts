@@ -46,6 +46,13 @@ describe('a master behind a forwarded port', () => {
     await waitFor('the status and its note', async () => /not promotable.*is forwarded to/s.test(await table()));
     expect((await tsOn(old, 'status')).stdout).to.match(/Unknown for .*never two masters/);
 
+    for (const host of lab.hosts)
+      await waitFor('its exclusion on every host', async () =>
+        (await tsOn(host, 'why')).stdout
+          .split('\n')
+          .some((line) => line.startsWith(old.address) && line.includes('its promotion would fail')),
+      );
+
     old.monitor.kill('SIGKILL');
     const others = lab.hosts.filter((host) => host !== old).map(({ number }) => number);
     lab.cut(between([old.number], others));

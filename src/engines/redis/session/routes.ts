@@ -6,7 +6,6 @@ import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.
 import type { Timers } from '../../../platform/timers.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
-import type { Listeners } from './listeners.js';
 import type { ReplicationReport } from './report.js';
 
 /** What the servers of one group know about each other. */
@@ -19,7 +18,8 @@ export interface RouteOptions {
   readonly memberAt: (id: ServerId) => ServerId;
   /** Whether the monitors use TLS. */
   readonly isTls: boolean;
-  readonly listeners: Pick<Listeners, 'otherPort'>;
+  /** `otherPort`: its TLS port if the monitors use the plain one, and conversely; 0 if it has none. */
+  readonly listeners: { readonly otherPort: number };
   readonly timers: Timers;
 }
 

@@ -31,13 +31,13 @@ import {
   type ServerProcess,
 } from '../../contract/setup.js';
 import { readProcess } from '../audit/config-file.js';
+import { bypassIn, readPath } from '../audit/listeners.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { FENCE_REPLICAS } from '../limits/write-limits.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
-import { bypassIn, readPath } from '../session/listeners.js';
 import { administer, LoginRefused, type Call, type Target } from './admin.js';
 import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
 import { isVerifiable, localTarget, pemsOf } from './tls.js';

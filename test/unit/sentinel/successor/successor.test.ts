@@ -23,6 +23,13 @@ describe('the successor of a failed master', () => {
     expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
   });
 
+  it('is not a server that only its local monitor knows to be unpromotable', () => {
+    const lab = withoutMaster().hear(7, heartbeatOf({ views: [viewOf(S(6)), viewOf(S(7))] }));
+    expect(successors(lab.state)).to.deep.equal([S(6), S(7)]);
+    lab.hear(7, heartbeatOf({ views: [viewOf(S(6)), viewOf(S(7), { isUnpromotable: true })] }));
+    expect(successors(lab.state)).to.deep.equal([S(6)]);
+  });
+
   it('is near the position at which that master was promoted, if this monitor has never seen it', () => {
     const record = recordOf({ groupState: groupStateOf({ firstPosition: at(5000) }), highWaterMark: null });
     const lab = new Lab({ record }).meet();
