@@ -29,6 +29,9 @@ monitor:
   # peers then refuses to start, unless this is anybody-may-command.
   without_secret: refuse
 
+  # Written by ts setup and ts join: the file in which root keeps the peers, the servers and the next key.
+  #members_file: /etc/quorate/members.yaml
+
   # Written by ts join, so that the other hosts add this one to their files.
   #admission: "10.0.0.6:26379,10.0.0.6:6379 SIGNATURE"
 
@@ -87,7 +90,7 @@ monitor:
 
   log_level: info                      # debug, info, warn, error
 
-# Event receivers: docs/guides/notifications.md. After a change, reload every host and run ts config apply.
+# Event receivers: docs/guides/notifications.md. Only a program must be listed here; for others, use ts add receiver.
 #notifications:
   #- name: ops
     #type: mail

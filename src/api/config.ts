@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import type { MonitorId } from '../../sentinel/index.js';
 import type { AccessChange } from '../config/cluster/access.js';
 import { differenceSchema, historyEntrySchema } from '../config/cluster/history-schema.js';
+import type { Permit } from '../config/permits.js';
 import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const HOST_FINDING_KINDS = [
@@ -29,6 +30,8 @@ export const configDocumentSchema = documentSchema(() => ({
   revision: number,
   /** Whether a majority of the hosts can vote. If not, the revision may be out of date, and cannot be changed. */
   has_quorum: boolean,
+  /** The key for which `ts` encrypts a credential. It changes when the monitor restarts. */
+  public_key: string,
   /** The shared settings, in the syntax of `quorate.yaml`. */
   configuration: z.object({
     /** The monitors of all hosts. */
@@ -73,24 +76,39 @@ export const configChangeDocumentSchema = documentSchema(() => ({
   revision: number,
   /** Empty if the configuration was as requested already. */
   changes: z.array(differenceSchema),
-  /** The risks that `force` has accepted. */
+  /** The consequences that `force` and `yes` have accepted. A dry run also lists those that would need `yes`. */
   warnings: z.array(string),
+  /** Only for a file: the changes that it asks for, but that would undo a command or remove a group. */
+  kept: z.optional(z.array(differenceSchema)),
   /** A human-readable result. */
   text: string,
 }));
 export type ConfigChangeDocument = Infer<typeof configChangeDocumentSchema>;
 
+/** What the operator has accepted in advance. */
+export interface Consent {
+  /** Accepts a change that would stop writes or end a guarantee. */
+  readonly isForced: boolean;
+  /** Confirms a change that weakens durability, fencing or backups, or that discards data. */
+  readonly isConfirmed: boolean;
+  readonly isDryRun: boolean;
+}
+
 /** A request to replace the cluster configuration. */
-export interface ConfigRequest {
+export interface ConfigRequest extends Consent {
   /** The revision from which `configuration` was derived. */
   readonly baseRevision: number;
   /** Not validated yet. */
   readonly configuration: unknown;
+  /** Present if `configuration` is the text of a file, which is merged into the configuration in force. */
+  readonly file?: { readonly name: string; readonly isPruning: boolean } | undefined;
+  /** A `GivenCredential` as JSON, sealed for this monitor. */
+  readonly credential?: string | undefined;
+  readonly permit?: Permit | undefined;
+  /** The entries that it adds have existed before, and get their credentials back. */
+  readonly isRollback?: boolean;
   readonly by: string;
   readonly reason: string;
-  /** Accepts a change that would stop writes or lose a quorum. */
-  readonly isForced: boolean;
-  readonly isDryRun: boolean;
 }
 
 /** A request for a revision that leaves the document as it is. */

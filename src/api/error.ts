@@ -60,6 +60,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_NOT_MEMBER: 421,
   E_ENGINE_OPERATION: 409,
   E_UNSAFE: 409,
+  E_UNCONFIRMED: 409,
   E_NOT_OWNER: 409,
   E_ROLLED_BACK: 409,
   E_NO_QUORUM: 503,

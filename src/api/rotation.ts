@@ -12,8 +12,6 @@ export const rotationDocumentSchema = documentSchema(() => ({
   step: z.enum([...REQUESTED_STEPS, 'none']),
   /** A human-readable result. */
   text: string,
-  /** The key with which `ts` seals a value for this monitor. It changes when the monitor restarts. */
-  public_key: string,
 }));
 export type RotationDocument = Infer<typeof rotationDocumentSchema>;
 

@@ -143,7 +143,7 @@ export interface ClusterControl {
   hosts(): ConfigDocument['hosts'];
   /**
    * Replaces the configuration, and waits briefly until the hosts have applied it.
-   * @throws AppError E_CONFIG, E_CONFLICT, E_UNSAFE, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
+   * @throws AppError E_CONFIG, E_CONFLICT, E_UNSAFE, E_UNCONFIRMED, E_NO_QUORUM, or E_TIMEOUT if the outcome is unknown
    */
   apply(request: ConfigRequest): Promise<ConfigChangeDocument>;
   /** The access keys in force on this host. Cheap enough to call for every request. */

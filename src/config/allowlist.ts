@@ -2,6 +2,7 @@
 // (conf/systemd/quorated.service), so a faulty or compromised monitor cannot affect anything else.
 
 import { existsSync, readFileSync } from 'node:fs';
+import { serverId } from '../../sentinel/index.js';
 import { engineOf } from '../engines/registry.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
@@ -26,6 +27,15 @@ export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null
     },
   );
   return lines.map((line) => `${line}\n`).join('');
+}
+
+/** The lines for the rights of verified permits. Servers of other hosts are omitted. */
+export function allowlistLinesOf(rights: readonly string[], config: MonitorConfig): readonly string[] {
+  return rights.flatMap((right) => {
+    const [kind, server = ''] = right.split(' ');
+    if (kind !== 'server') return right;
+    return splitAddress(server).host === config.address ? `server ${listenerOf(serverId(server), config)}` : [];
+  });
 }
 
 /** The lines that these groups need and root has not written. Empty if the monitor does not use the confined programs. */

@@ -1,15 +1,16 @@
 // Parses, validates and resolves the text of quorate.yaml. The caller provides file access.
 
 import { dirname, resolve } from 'node:path';
-import { AppError } from '../platform/errors.js';
+import { AppError, errorMessage } from '../platform/errors.js';
 import { keyringFile } from '../store/keyring.js';
 import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
 import { crossIssues } from './checks/cross-checks.js';
 import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-address.js';
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
-import { withPasswordFile } from './file/password-file.js';
-import { isMapping, pathText, type Mapping } from './file/path.js';
+import { MEMBERS_FILE_KEY, membersFileOf, withMembersFile } from './file/members-file.js';
+import { withRotations } from './file/password-file.js';
+import { mappingAt, pathText, type Mapping } from './file/path.js';
 import { configSchema } from './file/schema.js';
 import { resolveConfig, type ExternalValues } from './resolve.js';
 import { readReferencedFiles, type ReferencedFile } from './file/referenced-files.js';
@@ -28,11 +29,15 @@ export interface HostContext {
 /** A valid quorate.yaml. */
 export interface HostFile {
   readonly path: string;
-  /** As parsed, with `monitor.address` filled in. */
+  /** As parsed, with `monitor.address` and the keys of the members file filled in. */
   readonly data: Mapping;
+  /** Only what the file itself says. */
+  readonly written: Mapping;
   readonly external: ExternalValues;
   /** What the file alone describes, without the cluster configuration. */
   readonly config: MonitorConfig;
+  /** Throws if the keyring is missing or unreadable. */
+  readonly readKeyring: () => string;
 }
 
 /** Throws like `loadHostFile`. */
@@ -46,9 +51,10 @@ export function loadConfig(text: string, file: string, context: HostContext): Mo
  */
 export function loadHostFile(text: string, file: string, context: HostContext): HostFile {
   if (/^[ \t]*sentinel[ \t]+monitor[ \t]/im.test(text)) throw sentinelConfError(file);
-  const source = parseSource(text);
-  if (source.problems.length > 0) throw configError(file, source.problems);
-  if (source.data === null || source.data === undefined) throw configError(file, [EMPTY]);
+  const own = parseSource(text);
+  if (own.problems.length > 0) throw configError(file, own.problems);
+  if (own.data === null || own.data === undefined) throw configError(file, [EMPTY]);
+  const source = withMembers(own, file, context);
   const data = withLocalAddress(source.data, context.isOwnAddress ?? (() => false));
   const parsed = configSchema.safeParse(data);
   const referenced = readReferencedFiles(data, (path) => context.readReferencedFile(path));
@@ -65,18 +71,40 @@ export function loadHostFile(text: string, file: string, context: HostContext): 
   const warnings = [...referenced.warnings, ...certificate.warnings];
   const external = { hostName: context.hostName, texts: referenced.texts, warnings };
   const config = resolveConfig(parsed.data, external);
+  const readKeyring = () => context.readReferencedFile(keyringFile(config)).text;
   const groups = config.groups.map((group, index) => {
     const path = parsed.data.groups[index]?.auth?.password_file;
     if (path === undefined || group.auth === null) return group;
-    const auth = withPasswordFile(group.auth, {
+    const auth = withRotations(group.auth, {
       group: group.name,
-      file: resolve(dirname(file), path),
-      readFile: () => context.readReferencedFile(path).text,
-      readKeyring: () => context.readReferencedFile(keyringFile(config)).text,
+      file: { path: resolve(dirname(file), path), read: () => context.readReferencedFile(path).text },
+      readKeyring,
     });
     return { ...group, auth };
   });
-  return { path: file, data: isMapping(data) ? data : {}, external, config: { ...config, groups } };
+  return {
+    path: file,
+    data: mappingAt(data, []),
+    written: mappingAt(own.data, []),
+    external,
+    config: { ...config, groups },
+    readKeyring,
+  };
+}
+
+function withMembers(source: Source, file: string, context: HostContext): Source {
+  const path = membersFileOf({ path: file, data: source.data });
+  if (path === null) return source;
+  let members: Source;
+  try {
+    members = parseSource(context.readReferencedFile(path).text);
+  } catch (cause) {
+    const hint = 'copy it from another host, without its line "admission"';
+    const issue = { path: MEMBERS_FILE_KEY, problem: `cannot be read: ${errorMessage(cause)}`, hint };
+    throw configError(file, [describeIssue(issue, source)], cause);
+  }
+  if (members.problems.length > 0) throw configError(path, members.problems);
+  return { ...source, data: withMembersFile(mappingAt(source.data, []), members.data) };
 }
 
 function sentinelConfError(file: string): AppError {

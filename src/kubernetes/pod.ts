@@ -4,7 +4,7 @@
 import type { HostFinding } from '../api/config.js';
 import type { ClusterControl, Supervisor } from '../api/supervisor.js';
 import { differences } from '../config/cluster/changes.js';
-import { sharedPartOf } from '../config/cluster/document.js';
+import { sharedPartOf } from '../config/file/document.js';
 import type { KubernetesSettings } from '../config/file/schema.js';
 import type { HostFile } from '../config/load.js';
 import { isHostName } from '../platform/endpoint/host-port.js';
@@ -102,6 +102,8 @@ export class Pod {
       configuration,
       baseRevision: revision,
       isForced: false,
+      // Helm has nobody to ask, and its values are the only source.
+      isConfirmed: true,
       isDryRun: false,
     });
   }

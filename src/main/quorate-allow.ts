@@ -1,22 +1,39 @@
-// The entry point of `quorate-allow`, which root runs before each start of the monitor.
+// The entry point of `quorate-allow`, which root runs before each start of the monitor, and when permits arrive.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import * as z from 'zod/mini';
 import { ownInterfaces } from '../platform/endpoint/own-address.js';
-import { allowlistOf } from '../config/allowlist.js';
-import type { GroupConfig } from '../config/config.js';
-import { readConfig } from '../config/read.js';
+import { allowlistLinesOf, allowlistOf } from '../config/allowlist.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { PERMITS_NAME, permitSchema, permittedBy, type Permit } from '../config/permits.js';
+import { readHostFile, readWhole } from '../config/read.js';
 
 /**
- * Writes the privileged helpers' allowlist to `file`, and creates the member socket directories under `members`.
+ * Writes the privileged helpers' allowlist to `file`, and creates the member socket directories under `members`. The
+ * list has what the configuration file names, and what root has signed on any host of the cluster.
  * @throws AppError E_CONFIG, E_CONFIG_FILE
  */
 export function allow(configFile: string, file: string, members?: string): void {
-  const config = readConfig(configFile, { hostName: hostname() });
-  writeFileSync(`${file}.new`, allowlistOf(config, ownInterfaces()));
-  chmodSync(`${file}.new`, 0o644);
-  renameSync(`${file}.new`, file);
+  const hostFile = readHostFile(configFile, { hostName: hostname() });
+  const { config } = hostFile;
+  const permitted = allowlistLinesOf(permittedBy(hostFile, readPermits(config)), config);
+  // A reload and the path unit may run this at the same time.
+  const draft = `${file}.${process.pid}`;
+  writeFileSync(draft, allowlistOf(config, ownInterfaces()) + permitted.map((line) => `${line}\n`).join(''));
+  chmodSync(draft, 0o644);
+  renameSync(draft, file);
   if (members !== undefined) for (const group of config.groups) makeMemberDirectory(members, group);
+}
+
+/** The monitor writes the file, so it may be missing or contain anything. */
+function readPermits({ stateFile }: MonitorConfig): readonly Permit[] {
+  try {
+    return z.array(permitSchema).parse(JSON.parse(readWhole(join(dirname(stateFile), PERMITS_NAME)).text));
+  } catch {
+    return [];
+  }
 }
 
 /** Only the monitor, root and the Unix group of an application can enter its directory. */

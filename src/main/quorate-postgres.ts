@@ -7,7 +7,8 @@ import { parseArgs } from 'node:util';
 import { hostsIn, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { readKeyring } from '../config/credential-files.js';
 import { withListedMembers } from '../config/cluster/listed-members.js';
-import { readConfig } from '../config/read.js';
+import { membersFileOf } from '../config/file/members-file.js';
+import { readHostFile } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { agentSocket } from '../engines/postgres/agent-link/protocol.js';
 import { ownerOf, type Owner } from '../engines/postgres/host/owner.js';
@@ -47,7 +48,8 @@ export async function runAgents(args: readonly string[]): Promise<void> {
   try {
     const file = configFileIn(args);
     if (file === null) return void process.stdout.write(HELP);
-    await serve(resolve(file), readConfig(file, { hostName: hostname() }));
+    const loaded = readHostFile(file, { hostName: hostname() });
+    await serve(membersFileOf(loaded) ?? resolve(file), loaded.config);
   } catch (error) {
     const known = error instanceof AppError ? error : null;
     const hint = known === null || known.hint === '' ? '' : `quorate-postgres: ${known.hint}\n`;
@@ -80,6 +82,7 @@ interface ManagedServer {
   readonly owner: Owner;
 }
 
+/** `file` lists the members. */
 async function serve(file: string, config: MonitorConfig): Promise<void> {
   const { log, close } = createLog({ level: config.logLevel, name: config.name, onFault: () => undefined });
   let current = config;

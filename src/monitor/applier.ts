@@ -4,22 +4,23 @@ import { isDeepStrictEqual } from 'node:util';
 import { CLUSTER, type DurableRecord } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { unallowedIn } from '../config/allowlist.js';
-import { sharedPartOf, type ClusterDocument, type Named } from '../config/cluster/document.js';
+import { serversIn, sharedPartOf, type ClusterDocument, type Named } from '../config/file/document.js';
 import {
   documentProblems,
   effectiveConfig,
+  isShadowed,
   ownEntries,
-  serversIn,
   type Effective,
   type Shared,
 } from '../config/cluster/effective.js';
 import { withMembers, type Members } from '../config/cluster/proposal.js';
-import { groupKey, type Revision } from '../config/cluster/revision.js';
+import { groupKey, type Content, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config/config.js';
 import { valueAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
 import { readResourceLimits, resourcesFor, shortages } from '../host/resources.js';
 import type { AddressBook } from '../platform/endpoint/address-book.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import { createMutex } from '../platform/mutex.js';
@@ -31,6 +32,7 @@ import type { Cluster } from './cluster.js';
 import { hostFindings, unallowedText } from './host-findings.js';
 import type { HostReports } from './host-reports.js';
 import type { Releases } from './releases.js';
+import type { RootRequests } from './root-requests.js';
 
 export interface ApplierOptions {
   readonly file: TrackedFile;
@@ -41,6 +43,7 @@ export interface ApplierOptions {
   /** The latest record of each group, by key. Those of removed groups are deleted. */
   readonly records: Map<string, DurableRecord>;
   readonly releases: Pick<Releases, 'prepare' | 'start' | 'needs' | 'findings'>;
+  readonly root: Pick<RootRequests, 'present' | 'unpermitted'>;
   /** Called before these groups are started. */
   readonly onGroups: (names: readonly string[]) => void;
   /** Called when the receivers, or their passwords, have changed. */
@@ -49,6 +52,7 @@ export interface ApplierOptions {
   readonly onReport: () => void;
   /** Those of a rotation, and of a pod. */
   readonly otherFindings: () => readonly HostFinding[];
+  readonly hasInterface: (name: string) => boolean;
   readonly timers: Timers;
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
@@ -80,7 +84,7 @@ export class Applier {
   constructor(options: ApplierOptions) {
     this.#options = options;
     this.#revision = options.cluster.revision();
-    this.#effective = this.effectiveWith(this.#revision.document);
+    this.#effective = this.effectiveWith(this.#revision);
     this.#neededDescriptors = resourcesFor(this.#effective.config.groups).descriptors;
   }
 
@@ -115,8 +119,8 @@ export class Applier {
     return { hosts: cluster.hosts(), servers: new Map(orders) };
   }
 
-  effectiveWith(document: ClusterDocument): Effective {
-    const [{ file }, shared, last] = [this.#options, this.#sharing(document), this.#lastCombined];
+  effectiveWith(content: Omit<Content, 'permits'>): Effective {
+    const [{ file }, shared, last] = [this.#options, this.#sharing(content), this.#lastCombined];
     if (last?.file === file.loaded && isEquivalent(last, shared)) return last.effective;
     const effective = effectiveConfig(file.running(), shared);
     this.#lastCombined = { file: file.loaded, shared, effective };
@@ -129,20 +133,18 @@ export class Applier {
   }
 
   /** A problem that exists already does not prevent other changes. */
-  problemsWith(document: ClusterDocument): {
-    readonly invalid: readonly string[];
-    readonly unallowed: readonly string[];
-  } {
+  problemsWith(content: Content): { readonly invalid: readonly string[]; readonly unallowed: readonly string[] } {
     const file = this.#options.file.running();
-    const problemsOf = (each: ClusterDocument) => documentProblems(file, this.#sharing(each));
-    const problems = problemsOf(document);
-    const invalid = problems.length === 0 ? [] : without(problems, problemsOf(this.#revision.document));
-    const { config } = this.effectiveWith(document);
+    const problemsOf = (each: Content) => [...documentProblems(file, this.#sharing(each)), ...this.#shadowed(each)];
+    const problems = problemsOf(content);
+    const invalid = problems.length === 0 ? [] : without(problems, problemsOf(this.#revision));
+    const { config } = this.effectiveWith(content);
     const isGrowing = config.groups.length > this.groupNames().length;
     const lacking = isGrowing ? shortages(config.groups, readResourceLimits()) : [];
-    const lines = without(unallowedIn(config), unallowedIn(this.config()));
-    const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file.path)];
-    return { invalid, unallowed: [...unallowed, ...this.#passwordRisks(document), ...lacking] };
+    const lines = without(this.#options.root.unpermitted(config, content.permits), unallowedIn(this.config()));
+    const unallowed = lines.length === 0 ? [] : [unallowedText(lines, file)];
+    const interfaces = without(this.#missingInterfaces(config), this.#missingInterfaces(this.config()));
+    return { invalid, unallowed: [...unallowed, ...interfaces, ...this.#passwordRisks(content.document), ...lacking] };
   }
 
   /** Starts the groups. Rejects if one that this host's file lists cannot start. */
@@ -212,14 +214,39 @@ export class Applier {
     return this.#inOrder(() => Promise.resolve());
   }
 
-  #sharing(document: ClusterDocument): Shared {
+  #sharing({ document, credentials }: Omit<Content, 'permits'>): Shared {
     const members = this.members();
     return {
       document: withMembers(document, members),
+      credentials,
       hosts: members.hosts,
       formerHosts: this.#options.cluster.formerHosts(),
       formed: [...members.servers.keys()],
     };
+  }
+
+  #shadowed({ credentials }: Content): readonly string[] {
+    const file = this.#options.file.running();
+    return credentials
+      .filter((each) => isShadowed(file, each))
+      .map(
+        ({ section, name, revision }) =>
+          `${section}.${name}: ${file.path} has its ${section === 'groups' ? 'password' : 'URL'}, so that of revision ${revision} would be ignored; give none, or remove it there and run: systemctl reload quorated`,
+      );
+  }
+
+  /** The interfaces that this host would need for virtual addresses, and does not have. */
+  #missingInterfaces({ groups, address }: MonitorConfig): readonly string[] {
+    return groups
+      .filter(
+        ({ addressMode, servers }) =>
+          addressMode === 'quorate' && servers.some((each) => splitAddress(each).host === address),
+      )
+      .flatMap(({ virtualAddresses, readerAddresses = [] }) => [...virtualAddresses, ...readerAddresses])
+      .filter(({ interfaceName }) => !this.#options.hasInterface(interfaceName))
+      .map(
+        (each) => `there is no interface ${each.interfaceName} for ${each.address}; it needs that name on every host`,
+      );
   }
 
   /** A new group takes the password of this host's entry, which is meant only for the servers listed there. */
@@ -239,7 +266,8 @@ export class Applier {
   async #apply(builder: GroupBuilder): Promise<void> {
     const { cluster, groups, records, releases, onGroups, onReceivers, log } = this.#options;
     const revision = cluster.revision();
-    const effective = this.effectiveWith(revision.document);
+    const effective = this.effectiveWith(revision);
+    await this.#options.root.present(revision.permits, effective.config, () => !this.#isClosed);
     const names = revision.document.groups.map(({ name }) => name);
     this.#limits = readResourceLimits();
     this.#neededDescriptors = resourcesFor(effective.config.groups).descriptors;

@@ -1,6 +1,8 @@
 // Executes an operator's changes of the cluster configuration and of the hosts. A change is validated on every
 // reachable host before it is stored, and is stored as a whole or not at all.
 
+import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   hostOf,
   monitorId,
@@ -24,13 +26,28 @@ import { upgradeProgress, type UpgradeDocument, type UpgradeHost } from '../api/
 import type { LinkFailure } from '../net/peers/peer.js';
 import type { ClusterControl } from '../api/supervisor.js';
 import type { AccessPolicy } from '../config/cluster/access.js';
+import { completed, mergeFile, withAdditions } from '../config/cluster/applied-files.js';
 import { differences, differenceText, type Difference } from '../config/cluster/changes.js';
 import { retryOnConflict } from '../config/cluster/conflicts.js';
-import type { ClusterDocument, Named } from '../config/cluster/document.js';
+import { serversIn, sharedPartOf, type ClusterDocument, type Named } from '../config/file/document.js';
 import type { Effective } from '../config/cluster/effective.js';
-import { readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
-import { nextAccessRevision, nextLevelRevision, nextRevision, type Revision } from '../config/cluster/revision.js';
+import { hostsKept, readPartial, readProposal, refuse, withMembers, type Members } from '../config/cluster/proposal.js';
+import {
+  nextAccessRevision,
+  nextLevelRevision,
+  nextRevision,
+  type Content,
+  type Revision,
+} from '../config/cluster/revision.js';
+import {
+  givenCredentialSchema,
+  withCredential,
+  withoutAdded,
+  type GivenCredential,
+} from '../config/cluster/stored-credentials.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { withPermit } from '../config/permits.js';
+import { parseJson } from '../platform/json.js';
 import { managedByHelm } from '../texts/pod-text.js';
 import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
@@ -38,25 +55,35 @@ import { countText } from '../platform/values/measure-text.js';
 import { isoTime } from '../platform/values/times.js';
 import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../texts/refusals.js';
 import type { Cluster } from './cluster.js';
+import type { Credentials } from './credentials.js';
 import { discoverGroup } from './discovery.js';
+import type { TrackedFile } from './host-file.js';
 import type { HostReports } from './host-reports.js';
 import { RemovalPauses } from './removal-pauses.js';
-import { additionRisks, awaitLateServers, changeRisks, departureRisks } from './change-risks.js';
+import {
+  additionRisks,
+  awaitLateServers,
+  changeLosses,
+  changeRisks,
+  departureRisks,
+  loginRisks,
+  requireConsent,
+  type Consequences,
+} from './consequences.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../platform/endpoint/resolver.js';
-import { serversIn } from '../config/cluster/effective.js';
 
 /** What this monitor knows and runs. */
 export interface Local {
   members(): Members;
   /** The configuration in force. */
   config(): MonitorConfig;
-  effectiveWith(document: ClusterDocument): Effective;
+  effectiveWith(content: Content): Effective;
   /** The shared keys of the group's entry in this host's file. */
   entryOf(group: Named): Named | undefined;
   /** The problems that the document has on this host and the one in force does not. */
-  problemsWith(document: ClusterDocument): {
+  problemsWith(content: Content): {
     readonly invalid: readonly string[];
     readonly unallowed: readonly string[];
   };
@@ -75,6 +102,8 @@ export interface ClusterControllerOptions extends Resolving {
   readonly cluster: Cluster;
   readonly reports: HostReports;
   readonly local: Local;
+  readonly file: Pick<TrackedFile, 'loaded'>;
+  readonly credentials: Pick<Credentials, 'publicKey' | 'unseal'>;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
 }
@@ -111,7 +140,16 @@ export class ClusterController implements ClusterControl {
     const { number, document, history } = this.#current();
     const { self, hasQuorum } = cluster.snapshot();
     const configuration = { hosts: local.members().hosts.toSorted(), ...document };
-    return { monitor: self, revision: number, has_quorum: hasQuorum, configuration, hosts: this.hosts(), history };
+    const { publicKey } = this.#options.credentials;
+    return {
+      monitor: self,
+      revision: number,
+      has_quorum: hasQuorum,
+      public_key: publicKey,
+      configuration,
+      hosts: this.hosts(),
+      history,
+    };
   }
 
   apply(request: ConfigRequest): Promise<ConfigChangeDocument> {
@@ -121,29 +159,36 @@ export class ClusterController implements ClusterControl {
 
   /** Like `apply`, whoever manages the configuration. */
   async replace(request: ConfigRequest): Promise<ConfigChangeDocument> {
-    const { local, nowUnixMs } = this.#options;
     await this.#requireQuorum();
     const current = this.#current();
     if (request.baseRevision !== current.number) throw conflict(request.baseRevision, current);
-    const document = readProposal(request.configuration, current.document, local.members());
-    const changes = differences(current.document, document);
-    const unchanged = { done: !request.isDryRun, revision: current.number, changes, warnings: [] };
-    if (changes.length === 0)
+    const { next, ...ofFile } = this.#proposed(current, request);
+    const changes = next.history.at(-1)?.changes ?? [];
+    const unchanged = { done: !request.isDryRun, revision: current.number, changes, warnings: [], ...ofFile };
+    const isSame = isDeepStrictEqual([next.origins, next.permits], [current.origins, current.permits]);
+    if (changes.length === 0 && isSame)
       return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
-    const warnings = [...(await this.#unresolved(document)), ...(await this.#risksOf(document, changes))];
-    if (warnings.length > 0 && !request.isForced) {
-      throw new AppError('E_UNSAFE', warnings.join('\n'), {
-        hint: 'Nothing was changed. To accept this, repeat the command with --force.',
-      });
-    }
-    const next = nextRevision(current, document, { at: isoTime(nowUnixMs()), by: request.by, reason: request.reason });
+    const warnings = requireConsent(await this.#consequencesOf(next, changes), request);
     if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
-    const { servers } = local.members();
+    const { servers } = this.#options.local.members();
     const led = groupsMissing('after', changes).filter((name) => servers.has(name));
     await this.#store(next, led, request.isForced);
-    const inForce = await this.#awaitHosts(next.number);
+    const inForce = `${changes.length === 0 ? 'No setting has changed. ' : ''}${await this.#awaitHosts(next.number)}`;
     const text = [inForce, ...led.map(leftoverText), ...this.#unformed(changes), ...this.#remainingWork()].join('\n');
-    return { done: true, revision: next.number, changes, warnings, text };
+    return { ...unchanged, revision: next.number, warnings, text };
+  }
+
+  /** For a rotation. Does nothing unless the cluster holds another password for the group. */
+  storePassword(group: string, password: string): Promise<void> {
+    return retryOnConflict(async () => {
+      const current = this.#current();
+      const credentials = current.credentials.map((each) =>
+        each.section === 'groups' && each.name === group && each.password !== password ? { ...each, password } : each,
+      );
+      if (isDeepStrictEqual(credentials, current.credentials)) return;
+      const author = { at: isoTime(this.#options.nowUnixMs()), by: 'quorate', reason: 'password rotation' };
+      await this.#store(nextRevision(current, { document: current.document, credentials }, author), [], false);
+    });
   }
 
   departureRisks(group: string, host: string): readonly string[] {
@@ -263,6 +308,57 @@ export class ClusterController implements ClusterControl {
     return answer;
   }
 
+  /** The revision that the request asks for. Throws AppError E_CONFIG, E_USAGE or E_UNAUTHORIZED. */
+  #proposed(current: Revision, request: ConfigRequest): { readonly next: Revision; kept?: readonly Difference[] } {
+    const { configuration, file, by, reason } = request;
+    const [members, author] = [this.#options.local.members(), { at: isoTime(this.#options.nowUnixMs()), by, reason }];
+    if (file === undefined) {
+      const document = readProposal(configuration, current.document, members);
+      const next = nextRevision(current, this.#contentWith(document, current, request), author);
+      const { path, written } = this.#options.file.loaded;
+      const own = { name: basename(path), document: sharedPartOf(written) };
+      return { next: { ...next, origins: withAdditions(next.origins, next.history.at(-1)?.changes ?? [], own) } };
+    }
+    const partial = readPartial(configuration, (data) => completed(data, current.document));
+    const { document, origins, kept } = mergeFile(current.document, current.origins, { ...file, document: partial });
+    const content = this.#contentWith(readProposal(document, current.document, members), current, request);
+    return {
+      next: nextRevision(current, { ...content, origins }, author),
+      kept: [...hostsKept(configuration, members), ...kept],
+    };
+  }
+
+  #contentWith(
+    document: ClusterDocument,
+    current: Revision,
+    { credential, permit, isRollback, isDryRun }: ConfigRequest,
+  ): Content {
+    const kept =
+      isRollback === true
+        ? current.credentials
+        : withoutAdded(current.credentials, differences(current.document, document));
+    const [revision, file] = [current.number + 1, this.#options.file.loaded];
+    return {
+      document,
+      credentials:
+        credential === undefined ? kept : withCredential(kept, this.#unseal(credential), { document, revision }),
+      permits:
+        permit === undefined ? current.permits : withPermit({ ...current, document }, permit, { file, isDryRun }),
+    };
+  }
+
+  #unseal(sealed: string): GivenCredential {
+    const text = this.#options.credentials.unseal(sealed);
+    if (text === null) {
+      throw new AppError('E_UNAUTHORIZED', 'the credential was not encrypted with the secret of this monitor', {
+        hint: 'Nothing was changed. Repeat the command as root on a host of the cluster.',
+      });
+    }
+    const { data } = givenCredentialSchema.safeParse(parseJson(text));
+    if (data === undefined) throw new AppError('E_USAGE', 'a password or URL must have 1 to 4096 characters');
+    return data;
+  }
+
   /** The names of new servers that do not resolve, which are usually typing errors. */
   async #unresolved(document: ClusterDocument): Promise<readonly string[]> {
     const hostsOf = ({ groups }: ClusterDocument) =>
@@ -303,27 +399,41 @@ export class ClusterController implements ClusterControl {
   }
 
   /** Throws E_CONFIG if the document is invalid. A host that is away is not asked. */
-  async #risksOf(document: ClusterDocument, changes: readonly Difference[]): Promise<readonly string[]> {
+  async #consequencesOf(next: Revision, changes: readonly Difference[]): Promise<Consequences> {
     const { cluster, reports, local } = this.#options;
-    const { invalid, unallowed } = local.problemsWith(document);
+    const content = { document: next.document, credentials: next.credentials, permits: next.permits };
+    // Not the running configuration, which may be a revision behind.
+    const before = local.effectiveWith(this.#current()).config;
+    const { invalid, unallowed } = local.problemsWith(content);
     refuse(invalid);
-    const [before, after] = [local.config(), local.effectiveWith(document).config];
+    const after = local.effectiveWith(content).config;
     const ofHosts = cluster.snapshot().monitors.map(async ({ monitor, isSelf, isLive }) => {
-      const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, document) : null;
+      const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, content) : null;
       return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
     });
     const byName = [before, after].map(({ groups }) => new Map(groups.map((group) => [group.name, group])));
-    // A group that was just removed may still be running here.
-    for (const name of groupsMissing('before', changes)) byName[0]?.delete(name);
-    const ofGroups = [...new Set(groupChanges(changes).map(({ path }) => path[1] ?? ''))].map(async (name) => {
-      const [old, next] = byName.map((groups) => groups.get(name));
-      if (next !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
+    const losses: string[] = [];
+    const ofPasswords = changes.flatMap(({ path: [kind, section, name] }) =>
+      kind === 'credentials' && section === 'groups' ? (name ?? []) : [],
+    );
+    const changed = new Set([...groupChanges(changes).map(({ path }) => path[1] ?? ''), ...ofPasswords]);
+    const ofGroups = [...changed].map(async (name) => {
+      const [old, wanted] = byName.map((groups) => groups.get(name));
+      if (wanted !== undefined) await awaitLateServers(() => local.snapshot(name), this.#options.timers);
       const snapshot = local.snapshot(name);
-      if (old !== undefined && snapshot !== undefined) return changeRisks(snapshot, old, next);
-      if (next === undefined) return [`${name}: it does not run on this host, so the effect of the change is unknown`];
-      return additionRisks(next, await local.probe(after, next));
+      if (old === undefined || snapshot === undefined) {
+        if (wanted === undefined)
+          return [`${name}: it does not run on this host, so the effect of the change is unknown`];
+        return additionRisks(wanted, await local.probe(after, wanted));
+      }
+      losses.push(...changeLosses(snapshot, old, wanted));
+      const isTried = wanted !== undefined && ofPasswords.includes(name);
+      return [
+        ...changeRisks(snapshot, old, wanted),
+        ...(isTried ? loginRisks(wanted, await local.probe(after, wanted)) : []),
+      ];
     });
-    return (await Promise.all([...ofHosts, ...ofGroups])).flat();
+    return { risks: (await Promise.all([this.#unresolved(next.document), ...ofHosts, ...ofGroups])).flat(), losses };
   }
 
   /** `removed`: the led groups that the revision removes. */

@@ -1,6 +1,7 @@
 // The cluster's own instance of the voting core. Its voters are the hosts, and its group state holds the cluster
 // configuration. No group ever waits for it.
 
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
   foundingLevel,
@@ -14,6 +15,8 @@ import {
 } from '../../sentinel/index.js';
 import { clusterConfig } from '../config/cluster/core-config.js';
 import { DEFAULT_POLICY, type AccessPolicy } from '../config/cluster/access.js';
+import { mergeFile } from '../config/cluster/applied-files.js';
+import { sharedPartOf } from '../config/file/document.js';
 import {
   decodeRevision,
   encodeRevision,
@@ -206,7 +209,9 @@ export class Cluster {
     if (this.#stored !== null || this.#seen === null || file().config.groups.length === 0) return;
     const base = this.revision();
     const author = { at: isoTime(nowUnixMs()), by: file().config.name, reason: `created from ${file().path}` };
-    await this.store(nextRevision(base, base.document, author)).catch((err: unknown) => {
+    const founding = { name: basename(file().path), document: sharedPartOf(file().written), isPruning: false };
+    const { origins } = mergeFile({ groups: [] }, base.origins, founding);
+    await this.store(nextRevision(base, { document: base.document, origins }, author)).catch((err: unknown) => {
       this.#isClosed = true;
       log.error({ err }, 'cannot create the cluster configuration: each host keeps using its own file');
     });

@@ -5,6 +5,7 @@ import { readKeyring } from '../config/credential-files.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
 import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
+import { createSealKey, unseal } from '../platform/seal.js';
 import { entryOf, keyringFile, valuesInForce, type Keyring, type KeyringEntry } from '../store/keyring.js';
 
 export interface Credentials {
@@ -14,6 +15,10 @@ export interface Credentials {
   readonly password: () => string | null;
   readonly tls: MonitorTls;
   readonly keyring: () => Keyring;
+  /** The key for which clients and peers seal what they send to this process. */
+  readonly publicKey: string;
+  /** Null if the text was sealed with another secret, or for another process. */
+  unseal(sealed: string): string | null;
   /** The entry is in force once it is on disk. Call it only after the previous call has settled. */
   store(entry: KeyringEntry): Promise<void>;
   /** Throws, changing nothing, if the certificate is unusable. */
@@ -29,8 +34,12 @@ export function createCredentials(config: MonitorConfig, fs: FileSystem): Creden
   let keyring = readKeyring(config);
   const file = new DurableFile({ fs, file: keyringFile(config) });
   const tls = new MonitorTls(config.tls);
+  const key = createSealKey();
+  const inForce = () => valuesInForce(entryOf(keyring, null), secrets);
   return {
-    secrets: () => valuesInForce(entryOf(keyring, null), secrets),
+    secrets: inForce,
+    publicKey: key.publicKey,
+    unseal: (sealed) => unseal(sealed, key, inForce()),
     password: () => password,
     tls,
     keyring: () => keyring,

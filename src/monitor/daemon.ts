@@ -58,6 +58,7 @@ import { ReaderAddresses } from './reader-addresses.js';
 import { createRelays, type Relays } from './relay.js';
 import { releaseGroups } from './release-control.js';
 import { Releases } from './releases.js';
+import { RootRequests } from './root-requests.js';
 import { Rotation } from './rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
 import { ADDRESS_BOOK_NAME, boundAddress } from '../platform/endpoint/resolver.js';
@@ -102,6 +103,7 @@ export class Daemon {
   readonly #host: HostController;
   readonly #controller: ClusterController;
   readonly #relays: Relays;
+  readonly #root: RootRequests;
   readonly #rotation: Rotation;
   readonly #joining: Joining;
   readonly #releases: Releases;
@@ -144,14 +146,16 @@ export class Daemon {
         this.links.noteLevel();
       },
     });
-    const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (document) =>
-      Object.values(this.#applier.problemsWith(document)).flat();
+    const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (content) =>
+      Object.values(this.#applier.problemsWith(content)).flat();
     this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
     this.#pod = this.#createPod();
     this.addresses = this.#createAddressBook();
     this.#releases = this.#createReleases();
+    this.#root = new RootRequests(options);
     this.#applier = new Applier({
       ...options,
+      root: this.#root,
       releases: this.#releases,
       addresses: this.addresses,
       cluster: this.#cluster,
@@ -394,15 +398,17 @@ export class Daemon {
     return new ClusterController({
       cluster: this.#cluster,
       reports: this.#reports,
+      credentials: this.#options.credentials,
+      file: this.#options.file,
       resolver: this.addresses,
       timers: this.#options.timers,
       nowUnixMs: this.#options.nowUnixMs,
       local: {
         members: () => applier.members(),
         config: () => applier.config(),
-        effectiveWith: (document) => applier.effectiveWith(document),
+        effectiveWith: (content) => applier.effectiveWith(content),
         entryOf: (group) => applier.entryOf(group),
-        problemsWith: (document) => applier.problemsWith(document),
+        problemsWith: (content) => applier.problemsWith(content),
         snapshot: (group) => this.#groups.get(group)?.snapshot(),
         hasPause: (group) => (this.#groupStateOf(group)?.pause ?? null) !== null,
         request: (group, change) => this.#host.request(group, change),
@@ -432,6 +438,9 @@ export class Daemon {
       isLinked: (host) => this.links.isLinked(host),
       send: (to, message) => this.links.sendOnTopic(to, message),
       nameOf: (host) => this.supervisor.nameOf(host),
+      hasStoredPassword: (group) =>
+        this.#cluster.revision().credentials.some(({ section, name }) => section === 'groups' && name === group),
+      storePassword: (group, password) => this.#controller.storePassword(group, password),
       onSecrets: () => this.links.renew(),
       onFindings: () => this.#applier.report(),
     });
@@ -452,7 +461,8 @@ export class Daemon {
         store.write(this.#records).catch(() => undefined);
       },
       release: async (entry, server, master) => {
-        const { config, unusable } = this.#applier.effectiveWith({ groups: [entry] });
+        const { credentials } = this.#cluster.revision();
+        const { config, unusable } = this.#applier.effectiveWith({ document: { groups: [entry] }, credentials });
         const [group] = config.groups;
         const result = group && (await this.#builder?.release(config, group, { server, master }));
         return result ?? { isDone: false, reason: `${server} cannot be reached: ${unusable.get(entry.name)}` };
@@ -504,7 +514,7 @@ export class Daemon {
 
   #createJoining(): Joining {
     const members = () => this.#applier.members();
-    return new Joining({ ...this.#options, cluster: this.#cluster, reports: this.#reports, members });
+    return new Joining({ ...this.#options, cluster: this.#cluster, reports: this.#reports, root: this.#root, members });
   }
 
   #createMachines(): Machines {

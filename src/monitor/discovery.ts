@@ -1,9 +1,10 @@
 // Derives a new Redis group from its master, for SENTINEL MONITOR. Replicas are looked up only this once.
 
 import { serverId, type ProbeResult, type ServerId } from '../../sentinel/index.js';
-import type { ClusterDocument, Named } from '../config/cluster/document.js';
-import { serversIn, type Effective } from '../config/cluster/effective.js';
+import { serversIn, type ClusterDocument, type Named } from '../config/file/document.js';
+import { type Effective } from '../config/cluster/effective.js';
 import { refuse } from '../config/cluster/proposal.js';
+import type { Content } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { AppError } from '../platform/errors.js';
 
@@ -12,8 +13,8 @@ export interface Discoverer {
   entryOf(group: Named): Named | undefined;
   /** Replaces the IP address of a named host of the cluster with that name. */
   named(server: string): string;
-  effectiveWith(document: ClusterDocument): Effective;
-  problemsWith(document: ClusterDocument): { readonly invalid: readonly string[] };
+  effectiveWith(content: Content): Effective;
+  problemsWith(content: Content): { readonly invalid: readonly string[] };
   probe(config: MonitorConfig, group: GroupConfig): Promise<ReadonlyMap<ServerId, ProbeResult>>;
 }
 
@@ -39,8 +40,9 @@ export async function discoverGroup(
       throw refusal(`the entry of ${name} in quorate.yaml does not list ${unlisted.join(', ')}`, hint);
     }
     const document = { ...current, groups: [...current.groups, entry ?? groupOf(servers)] };
-    refuse(local.problemsWith(document).invalid);
-    const { config } = local.effectiveWith(document);
+    const content = { document, credentials: [], permits: [] };
+    refuse(local.problemsWith(content).invalid);
+    const { config } = local.effectiveWith(content);
     const group = config.groups.find((each) => each.name === name);
     if (group === undefined || group.isWatched)
       throw refusal(`quorate.yaml does not let the monitors lead ${name}`, `Run: ts add group ${name}`);

@@ -23,6 +23,8 @@ export interface Environment {
   readonly tcp: Tcp;
   /** Writes the monitor's own files in the data directory. */
   readonly fs: FileSystem;
+  /** Whether the host has this network interface, even if it is down. */
+  readonly hasInterface: (name: string) => boolean;
   readonly engineOf: (name: EngineName) => EngineKind;
   /** Each pool runs its own instances of the privileged programs. */
   readonly openPrograms: () => CoprocessPool;

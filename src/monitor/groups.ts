@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DurableRecord } from '../../sentinel/index.js';
 import type { AppliedSettings, SettingsChange } from '../api/supervisor.js';
 import { valueDifferences } from '../config/cluster/changes.js';
-import { splitEntry, type Named } from '../config/cluster/document.js';
+import { splitEntry, type Named } from '../config/file/document.js';
 import type { Effective } from '../config/cluster/effective.js';
 import { groupKey, type Revision } from '../config/cluster/revision.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';

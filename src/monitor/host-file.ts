@@ -27,6 +27,7 @@ export const RELOADED_KEYS = [
   'tls',
   'log_level',
   'peers',
+  'members_file',
   'admission',
   'takeover_from',
 ];

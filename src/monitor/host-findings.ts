@@ -1,19 +1,16 @@
 // Compares this host's file with what is in force, and says which command resolves each difference.
 
+import { basename } from 'node:path';
 import type { HostFinding } from '../api/config.js';
-import { differences, valueDifferences, type Difference } from '../config/cluster/changes.js';
-import {
-  entriesIn,
-  isSection,
-  SECTIONS,
-  sharedPartOf,
-  splitEntry,
-  type ClusterDocument,
-} from '../config/cluster/document.js';
-import { inOrderOf, isSameSet, withMembers, type Members } from '../config/cluster/proposal.js';
-import { earlierDocuments, type Revision } from '../config/cluster/revision.js';
+import { completed, mergeFile, wasApplied } from '../config/cluster/applied-files.js';
+import { differences, valueDifferences } from '../config/cluster/changes.js';
+import { entriesIn, SECTIONS, sharedPartOf, splitEntry } from '../config/file/document.js';
+import { isSameSet, withMembers, type Members } from '../config/cluster/proposal.js';
+import type { Revision } from '../config/cluster/revision.js';
+import { membersFileOf } from '../config/file/members-file.js';
 import { mappingAt, valueAt } from '../config/file/path.js';
 import type { HostFile } from '../config/load.js';
+import { isSelfUpdating } from '../config/permits.js';
 import { RELOADED_KEYS, type TrackedFile } from './host-file.js';
 import type { LookupFailure } from '../platform/endpoint/address-book.js';
 
@@ -43,7 +40,9 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
     ...[...facts.unusableReceivers].map(([name, why]) =>
       finding('receiver-unusable', `notifications cannot be sent to ${name} (${why}). ${fix}`),
     ),
-    ...(facts.unallowed.length === 0 ? [] : [finding('not-allowed', unallowedText(facts.unallowed, path))]),
+    ...(facts.unallowed.length === 0
+      ? []
+      : [finding('not-allowed', unallowedText(facts.unallowed, facts.file.loaded))]),
     ...nameFindings(facts),
     // A pod applies its file by itself, and that lists only the founders.
     ...(facts.file.started.config.kubernetes === undefined ? fileFindings(facts) : []),
@@ -51,8 +50,11 @@ export function hostFindings(facts: HostFacts): readonly HostFinding[] {
   ];
 }
 
-export function unallowedText(lines: readonly string[], path: string): string {
-  return `root has not allowed the monitor to fence or move ${keysText(lines)}. List the group with these in ${path}, and run: systemctl reload quorated`;
+export function unallowedText(lines: readonly string[], file: HostFile): string {
+  const remedy = isSelfUpdating(file)
+    ? 'As root on any host, run ts add address ADDRESS, or ts add group NAME --servers LIST'
+    : `List the group with these in ${file.path}, and run: systemctl reload quorated`;
+  return `root has not allowed the monitor to fence or move ${keysText(lines)}. ${remedy}`;
 }
 
 function nameFindings({ unresolved }: HostFacts): readonly HostFinding[] {
@@ -87,67 +89,35 @@ function fileFindings(facts: HostFacts): readonly HostFinding[] {
     ...(unloaded.length === 0
       ? []
       : [finding('reload-pending', `${path} has changed in ${keysText(unloaded)}. Run: systemctl reload quorated`)]),
-    ...(isEarly ? [] : driftFindings(onDisk, facts)),
+    ...(isEarly ? [] : [...memberFindings(onDisk, facts), ...editFindings(onDisk, facts)]),
   ];
 }
 
 const OTHER_MEMBERS = 'lists other hosts or servers than the cluster has. Copy them from: ts config show';
 const UPDATE_PENDING = 'is about to be updated with the current hosts and servers. If it is not, run: ts config pull';
 
-/** A file need not list every group, so no advice removes one. Without any, it leaves the members to the cluster. */
-function driftFindings(file: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
-  const { path, data } = file;
-  const written = sharedPartOf(data);
-  const changesFrom = (document: ClusterDocument) => {
-    const current = withMembers(document, members);
-    const all = differences(current, inOrderOf(current, withMembers(written, members)));
-    return all.filter((each) => each.path.length > 2 || each.after !== undefined);
-  };
-  const listed = new Set(written.groups.map(({ name }) => name));
-  const unlisted = revision.document.groups.map(({ name }) => name).filter((name) => !listed.has(name));
-  const changes = changesFrom(revision.document);
-  const stale = [
-    ...(listsMembers(file, members) ? [] : [`${path} ${isSelfUpdating(file) ? UPDATE_PENDING : OTHER_MEMBERS}`]),
-    ...(unlisted.length === 0
-      ? []
-      : [`${path} does not list ${keysText(unlisted)}, which the cluster supervises. See: ts config show`]),
-  ].flatMap((text) => (written.groups.length === 0 ? [] : finding('file-outdated', text)));
-  if (changes.length === 0) return stale;
-  const apply = `ts config apply ${path}`;
-  const keys = keysText(changes.map((each) => each.path.join('.')));
-  const earlier = matchingRevision(revision, changes, changesFrom);
-  const drift =
-    earlier === undefined
-      ? finding(
-          'file-differs',
-          `${path} differs from the cluster configuration in ${keys}. To apply the file, run: ${apply}`,
-        )
-      : finding(
-          'file-outdated',
-          `${path} has the settings of revision ${earlier}, and differs from those in force in ${keys}. Update the file, or return to it with: ${apply}`,
-        );
-  return [...stale, drift];
+/** A monitor that has lost its state finds the cluster by these. A file without groups leaves them to the cluster. */
+function memberFindings(file: HostFile, { members }: HostFacts): readonly HostFinding[] {
+  if (file.config.groups.length === 0 || listsMembers(file, members)) return [];
+  return [
+    finding(
+      'file-outdated',
+      `${membersFileOf(file) ?? file.path} ${isSelfUpdating(file) ? UPDATE_PENDING : OTHER_MEMBERS}`,
+    ),
+  ];
 }
 
-/** The latest revision from which the file does not differ. `changes` are its differences from the one in force. */
-function matchingRevision(
-  revision: Revision,
-  changes: readonly Difference[],
-  changesFrom: (document: ClusterDocument) => readonly Difference[],
-): number | undefined {
-  // Comparing all groups with each of a hundred revisions would take long, so one entry that differs goes first.
-  const [section, name] = changes[0]?.path ?? [];
-  const entryIn = (document: ClusterDocument) =>
-    isSection(section) ? entriesIn(document, section).find((entry) => entry.name === name) : undefined;
-  const differing = entryIn(revision.document);
-  const isMatch = (document: ClusterDocument) =>
-    (differing === undefined || entryIn(document) !== differing) && changesFrom(document).length === 0;
-  return [...earlierDocuments(revision)].find(([, document]) => isMatch(document))?.[0];
-}
-
-/** Whether `ts setup` or `ts join` has written the file, so that root can verify new members and add them to it. */
-export function isSelfUpdating({ data }: HostFile): boolean {
-  return valueAt(data, ['monitor', 'tls', 'ca_key_file']) !== undefined;
+/** Only an edit that nobody has applied is reported. A file that commands or later versions have overtaken is normal. */
+function editFindings({ path, written }: HostFile, { revision, members }: HostFacts): readonly HostFinding[] {
+  const current = withMembers(revision.document, members);
+  const file = { name: basename(path), document: completed(sharedPartOf(written), current), isPruning: false };
+  if (wasApplied(revision.origins, file)) return [];
+  // A file need not list every entry, so no advice removes one.
+  const keys = differences(current, mergeFile(current, revision.origins, file).document)
+    .filter((each) => each.path.length > 2 || each.after !== undefined)
+    .map((each) => each.path.join('.'));
+  const text = `${path} differs from the cluster configuration in ${keysText(keys)}. To apply the file, run: ts config apply ${path}`;
+  return keys.length === 0 ? [] : [finding('file-differs', text)];
 }
 
 export function listsMembers({ data, config }: HostFile, members: Members): boolean {

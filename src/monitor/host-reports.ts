@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { CLUSTER, type MonitorId } from '../../sentinel/index.js';
 import { HOST_FINDING_KINDS, type HostFinding } from '../api/config.js';
-import { sharedPartOf, type ClusterDocument } from '../config/cluster/document.js';
+import { contentSchema, type Content } from '../config/cluster/revision.js';
 import type { TopicMessage } from '../net/peers/message-codec.js';
 import { within, type Timers } from '../platform/timers.js';
 import { countSchema, textSchema } from '../platform/values/schemas.js';
@@ -21,7 +21,7 @@ export interface HostReportsOptions {
   readonly self: MonitorId;
   readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
   /** Why this host could not run the document. */
-  readonly problemsWith: (document: ClusterDocument) => readonly string[];
+  readonly problemsWith: (content: Content) => readonly string[];
   readonly timers: Timers;
 }
 
@@ -39,7 +39,7 @@ const messageSchema = z.discriminatedUnion('kind', [
     findings: z.array(findingSchema).check(z.maxLength(MAX_ITEMS)),
     admission: z.optional(z.string().check(z.maxLength(MAX_ADMISSION_LENGTH))),
   }),
-  z.object({ kind: z.literal('check'), id: countSchema, document: z.unknown() }),
+  z.object({ kind: z.literal('check'), id: countSchema, content: contentSchema }),
   z.object({
     kind: z.literal('checked'),
     id: countSchema,
@@ -85,10 +85,10 @@ export class HostReports {
   }
 
   /** Why another host could not run the document; null if it does not respond in time. */
-  check(host: MonitorId, document: ClusterDocument): Promise<readonly string[] | null> {
+  check(host: MonitorId, content: Content): Promise<readonly string[] | null> {
     const id = (this.#lastId += 1);
     const work = new Promise<string[] | null>((resolve) => this.#checks.set(id, { host, resolve }));
-    this.#send(host, { kind: 'check', id, document });
+    this.#send(host, { kind: 'check', id, content });
     const { timers } = this.#options;
     return within({ timers, timeoutMs: CHECK_TIMEOUT_MS, work, onTimeout: () => null }).finally(() =>
       this.#checks.delete(id),
@@ -117,7 +117,7 @@ export class HostReports {
     if (message?.kind === 'checked' && this.#checks.get(message.id)?.host === from)
       this.#checks.get(message.id)?.resolve(message.problems);
     if (message?.kind !== 'check') return;
-    const problems = this.#options.problemsWith(sharedPartOf(message.document)).slice(0, MAX_ITEMS);
+    const problems = this.#options.problemsWith(message.content).slice(0, MAX_ITEMS);
     this.#send(from, {
       kind: 'checked',
       id: message.id,

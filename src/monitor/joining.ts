@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../api/join.js';
 import type { JoinControl } from '../api/supervisor.js';
 import type { Members } from '../config/cluster/proposal.js';
+import { isSelfUpdating } from '../config/permits.js';
 import { isTakeoverOver } from '../config/takeover.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { Tcp } from '../platform/endpoint/tcp.js';
@@ -15,9 +16,10 @@ import type { Timers } from '../platform/timers.js';
 import type { Cluster } from './cluster.js';
 import type { Credentials } from './credentials.js';
 import type { TrackedFile } from './host-file.js';
-import { isSelfUpdating, listsMembers } from './host-findings.js';
+import { listsMembers } from './host-findings.js';
 import type { HostReports } from './host-reports.js';
 import { Invitations } from './invitations.js';
+import type { RootRequests } from './root-requests.js';
 
 export interface JoiningOptions {
   readonly file: TrackedFile;
@@ -25,6 +27,7 @@ export interface JoiningOptions {
   readonly reports: Pick<HostReports, 'of' | 'listen'>;
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
+  readonly root: Pick<RootRequests, 'raiseFlag'>;
   readonly fs: FileSystem;
   readonly tcp: Tcp;
   readonly timers: Timers;
@@ -34,17 +37,15 @@ export interface JoiningOptions {
 
 export class Joining implements JoinControl {
   readonly #options: JoiningOptions;
-  readonly #directory: string;
   readonly #invitations: Invitations;
   #flagged: MembersDocument | null = null;
 
   constructor(options: JoiningOptions) {
     const { file, cluster, credentials, reports } = options;
     this.#options = options;
-    this.#directory = dirname(file.started.config.stateFile);
     this.#invitations = new Invitations({
       ...options,
-      file: join(this.#directory, 'invitations.json'),
+      file: join(dirname(file.started.config.stateFile), 'invitations.json'),
       level: () => cluster.level(),
       keyring: credentials.keyring,
       members: () => this.members(),
@@ -70,15 +71,13 @@ export class Joining implements JoinControl {
 
   /** Raises the flag at most once for each state of the members, and only if root can verify them. */
   noteMembers(): void {
-    const { file, members, fs, log } = this.#options;
+    const { file, members, root } = this.#options;
     if (!isSelfUpdating(file.loaded)) return;
     const isCurrent =
       listsMembers(file.loaded, members()) && !isTakeoverOver(file.loaded, [...members().servers.keys()]);
     if (isCurrent || isDeepStrictEqual(this.members(), this.#flagged)) return;
     this.#flagged = this.members();
-    fs.append(join(this.#directory, 'members-changed'), '').catch((err: unknown) =>
-      log.warn({ err }, 'cannot ask root to update the members'),
-    );
+    root.raiseFlag();
   }
 
   close(): Promise<void> {

@@ -12,7 +12,7 @@ import { engineOf } from '../engines/registry.js';
 import { AppError } from '../platform/errors.js';
 import { pollUntil, type Timers } from '../platform/timers.js';
 import { NO_MAJORITY_HINT } from '../texts/refusals.js';
-import { awaitLateServers } from './change-risks.js';
+import { awaitLateServers } from './consequences.js';
 import type { Releases } from './releases.js';
 
 export interface ReleaseControlOptions {
@@ -78,7 +78,7 @@ async function removeGroups({ supervisor, settingsOf, timers }: ReleaseControlOp
     throw new AppError('E_NOT_READY', obstacles.join('\n'), { hint: `Nothing was changed. ${remedy}` });
   }
   const groups = configuration.groups.filter(({ name }) => !names.includes(name));
-  const change = { ...request, baseRevision: revision, configuration: { ...configuration, groups } };
+  const change = { ...request, isConfirmed: true, baseRevision: revision, configuration: { ...configuration, groups } };
   const applied = await supervisor.cluster.apply(change);
   return { revision: applied.revision, effects, warnings: [...obstacles, ...applied.warnings] };
 }

@@ -8,8 +8,7 @@ import { CLUSTER, hostOf, serverId, type GroupState, type MonitorId, type Server
 import type { HostFinding } from '../api/config.js';
 import type { ReleasedServer } from '../api/release.js';
 import { isWatched } from '../config/checks/watched-checks.js';
-import type { Named } from '../config/cluster/document.js';
-import { serversIn } from '../config/cluster/effective.js';
+import { serversIn, type Named } from '../config/file/document.js';
 import { earlierDocuments, groupKey, groupNameOf, type Revision } from '../config/cluster/revision.js';
 import type { ReleaseResult } from '../engines/contract/engine.js';
 import { likelyEngine } from '../engines/registry.js';

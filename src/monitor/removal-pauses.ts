@@ -82,7 +82,7 @@ export class RemovalPauses {
     if (timers.nowMs() - this.#awaited.sinceMs < REMOVAL_TIMEOUT_MS || base.number + 1 !== revision) return;
     const author = { at: isoTime(nowUnixMs()), by: 'quorated', reason: 'cancel the unfinished removal of a group' };
     // It throws only if the revision is too large.
-    await cluster.store(nextRevision(base, base.document, author)).catch(() => undefined);
+    await cluster.store(nextRevision(base, { document: base.document }, author)).catch(() => undefined);
   }
 
   #pauseOf(group: string): PauseNotice | undefined {

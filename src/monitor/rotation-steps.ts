@@ -6,6 +6,7 @@ import { hostOf, type MonitorId, type ServerId } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { credentialFiles, valuesIn, type CredentialFile } from '../config/credential-files.js';
 import type { PasswordChange } from '../engines/contract/engine.js';
+import type { Auth } from '../engines/contract/engine-kind.js';
 import { AppError } from '../platform/errors.js';
 import type { Log } from '../platform/log.js';
 import { MAX_SECRETS } from '../platform/secrets.js';
@@ -20,7 +21,9 @@ export interface RotationStepsOptions {
   readonly hosts: () => readonly MonitorId[];
   readonly file: Pick<TrackedFile, 'loaded'>;
   readonly credentials: Credentials;
-  readonly groups: Pick<Groups, 'get'>;
+  readonly groups: Pick<Groups, 'get' | 'settings'>;
+  /** Whether the cluster holds the password of the group. */
+  readonly hasStoredPassword: (group: string) => boolean;
   readonly serversOf: (group: string) => readonly ServerId[];
   /** Called when the secrets in force have changed. */
   readonly onSecrets: () => void;
@@ -29,7 +32,8 @@ export interface RotationStepsOptions {
 
 /** What this host uses now. */
 interface Credential {
-  readonly file: CredentialFile;
+  /** Null if the cluster holds the password. */
+  readonly file: CredentialFile | null;
   readonly user: string | null;
   readonly inForce: readonly string[];
   readonly entry: KeyringEntry | undefined;
@@ -49,14 +53,12 @@ export class RotationSteps {
   async check(group: string | null): Promise<Credential | null> {
     const found = this.#find(group);
     if (found === null) return null;
-    const { file, entry, inForce } = found;
+    const { entry, inForce } = found;
+    const source = found.file?.path ?? credentialText(group);
     if (entry !== undefined && entry.step !== 'finish' && !inForce.includes(entry.next))
-      throw new AppError('E_CONFLICT', `${file.path} was changed during the rotation; restore its earlier content`);
+      throw new AppError('E_CONFLICT', `${source} was changed during the rotation; restore its earlier content`);
     if (inForce.length >= MAX_SECRETS && entry?.step !== 'add' && entry?.step !== 'prefer')
-      throw new AppError(
-        'E_NOT_ELIGIBLE',
-        `${file.path} has ${MAX_SECRETS} secrets; remove one, and reload the monitor`,
-      );
+      throw new AppError('E_NOT_ELIGIBLE', `${source} has ${MAX_SECRETS} secrets; remove one, and reload the monitor`);
     await this.#changeServers(group, { step: 'check', next: inForce[0] ?? '', previous: inForce.slice(1) });
     return found;
   }
@@ -68,7 +70,8 @@ export class RotationSteps {
     const { file, entry, inForce } = found;
     if (entry === undefined || entry.number < rotation.number) {
       const loaded = rotation.group === null ? this.#options.file.loaded.config.secrets : [];
-      await this.#store(beginRotation(entry, rotation, { inForce, inFile: [...loaded, ...valuesIn(file)] }));
+      const inFile = [...loaded, ...(file === null ? [] : valuesIn(file))];
+      await this.#store(beginRotation(entry, rotation, { inForce, inFile }));
     } else if (entry.next !== rotation.next) throw conflict();
     await this.advance(rotation, 'add');
   }
@@ -91,32 +94,43 @@ export class RotationSteps {
   /** Reads the files. */
   findings(): readonly HostFinding[] {
     const { file, credentials } = this.#options;
-    return credentialFiles(file.loaded).flatMap((each): readonly HostFinding[] => {
-      const entry = entryOf(credentials.keyring(), each.group);
-      if (entry === undefined) return [];
-      const inFile = valuesIn(each);
-      const isStale = !isDeepStrictEqual(valuesToSave(entry, inFile), inFile);
+    const files = credentialFiles(file.loaded);
+    return credentials.keyring().flatMap((entry): readonly HostFinding[] => {
+      const { group, step } = entry;
+      const own = files.find((each) => each.group === group);
+      if (own === undefined && this.#storedAuth(group) === null) return [];
+      const inFile = own === undefined ? [] : valuesIn(own);
+      const isStale = own !== undefined && !isDeepStrictEqual(valuesToSave(entry, inFile), inFile);
       return [
-        ...(entry.step === 'finish'
-          ? []
-          : [{ kind: 'rotation-unfinished', text: unfinishedText(each.group, entry.step) } as const]),
-        ...(isStale ? [{ kind: 'file-outdated', text: staleFileText(each.group, each.path) } as const] : []),
+        ...(step === 'finish' ? [] : [{ kind: 'rotation-unfinished', text: unfinishedText(group, step) } as const]),
+        ...(isStale ? [{ kind: 'file-outdated', text: staleFileText(group, own.path) } as const] : []),
       ];
     });
+  }
+
+  /** The login of a running group whose password the cluster holds; otherwise null. */
+  #storedAuth(group: string | null): Auth | null {
+    const { groups, hasStoredPassword } = this.#options;
+    const auth = group !== null && hasStoredPassword(group) ? groups.settings(group)?.auth : null;
+    return auth?.passwords === undefined || auth.file !== undefined ? null : auth;
   }
 
   #find(group: string | null): Credential | null {
     const { file: hostFile, credentials } = this.#options;
     const { loaded } = hostFile;
-    const file = credentialFiles(loaded).find((each) => each.group === group);
-    const auth = loaded.config.groups.find(({ name }) => name === group)?.auth ?? null;
-    if (file !== undefined) {
+    const file = credentialFiles(loaded).find((each) => each.group === group) ?? null;
+    const stored = this.#storedAuth(group);
+    const auth = stored ?? loaded.config.groups.find(({ name }) => name === group)?.auth ?? null;
+    if (file !== null || stored !== null) {
       const inForce = auth?.passwords ?? credentials.secrets();
       return { file, user: auth?.user ?? null, inForce, entry: entryOf(credentials.keyring(), group) };
     }
     if (group !== null && auth === null && this.#serversHere(group).length === 0) return null;
     const key = group === null ? 'monitor.secret_file' : `auth.password_file for ${group}`;
-    throw new AppError('E_NOT_ELIGIBLE', `${loaded.path} has no ${key}, and only what is in a file can be rotated`);
+    throw new AppError(
+      'E_NOT_ELIGIBLE',
+      `${loaded.path} has no ${key}, and only what is in a file or in the cluster can be rotated`,
+    );
   }
 
   async #store(entry: KeyringEntry): Promise<void> {

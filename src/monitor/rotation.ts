@@ -11,7 +11,7 @@ import type { TopicMessage } from '../net/peers/message-codec.js';
 import type { LinkFailure } from '../net/peers/peer.js';
 import { AppError, ERROR_CODES, errorMessage } from '../platform/errors.js';
 import { createMutex } from '../platform/mutex.js';
-import { createSealKey, seal, unseal } from '../platform/seal.js';
+import { seal } from '../platform/seal.js';
 import { whyNotRotatable } from '../platform/secrets.js';
 import { within, type Cancel, type Timers } from '../platform/timers.js';
 import { credentialText, rotateCommand, stepText } from '../texts/rotation-text.js';
@@ -22,6 +22,8 @@ export interface RotationOptions extends RotationStepsOptions {
   readonly isLinked: (host: MonitorId) => boolean;
   readonly send: (to: MonitorId, message: TopicMessage) => void;
   readonly nameOf: (host: MonitorId) => string | null;
+  /** Replaces the password that the cluster holds for the group, if it holds one. */
+  readonly storePassword: (group: string, password: string) => Promise<void>;
   /** Called when `findings` has changed. */
   readonly onFindings: () => void;
   readonly timers: Timers;
@@ -64,7 +66,6 @@ type HostState = z.output<typeof stateSchema> & { readonly host: MonitorId };
 export class Rotation {
   readonly #options: RotationOptions;
   readonly #steps: RotationSteps;
-  readonly #key = createSealKey();
   readonly #inOrder = createMutex();
   readonly #waiting = new Map<string, { readonly host: MonitorId; readonly resolve: (reply: Reply) => void }>();
   #findings: readonly HostFinding[] = [];
@@ -93,7 +94,7 @@ export class Rotation {
     const { group, step, isDryRun } = request;
     const states = await this.#checkHosts(group);
     const plan = this.#plan(request, states);
-    const document = { done: !isDryRun, step, public_key: this.#key.publicKey };
+    const document = { done: !isDryRun, step };
     if (typeof plan === 'string') return { ...document, step: 'none', text: `Nothing to change: ${plan}.` };
     const verb = step === 'finish' ? 'finish' : plan.isResumed ? 'resume' : 'begin';
     if (isDryRun)
@@ -102,8 +103,11 @@ export class Rotation {
     // In the same order on every monitor: of two rotations that begin together, the first host admits only one.
     for (const { host, publicKey } of states)
       await this.#ask(host, { step: 'add', group, number, sealed: this.#seal(next, publicKey) });
-    for (const later of LATER_STEPS[step])
+    for (const later of LATER_STEPS[step]) {
+      // A host that joins later has no keyring, and the old password is about to stop working.
+      if (later === 'verify' && group !== null) await this.#options.storePassword(group, next);
       for (const { host } of states) await this.#ask(host, { step: later, group, number });
+    }
     return { ...document, text: stepText(group, step) };
   }
 
@@ -118,7 +122,7 @@ export class Rotation {
 
   /** The hosts that need the credential, sorted. */
   async #checkHosts(group: string | null): Promise<readonly HostState[]> {
-    const order = { step: 'check', group, publicKey: this.#key.publicKey } as const;
+    const order = { step: 'check', group, publicKey: this.#options.credentials.publicKey } as const;
     const asked = this.#options
       .hosts()
       .toSorted()
@@ -145,6 +149,15 @@ export class Rotation {
       if (step !== 'add') return `no rotation of ${credentialText(group)} is unfinished`;
       const inUse = states.find(({ host }) => host === this.#options.self)?.sealed;
       if (inUse !== undefined && this.#unseal(inUse) === given) return `that is ${credentialText(group)} already`;
+      if (given === null && group !== null && this.#options.hasStoredPassword(group)) {
+        throw new AppError(
+          'E_USAGE',
+          `the cluster holds the password of ${group}, and would never show a generated one`,
+          {
+            hint: 'Nothing was changed. Give the new password with --password-file.',
+          },
+        );
+      }
       return { number: number + 1, next: given ?? randomBytes(32).toString('hex'), isResumed: false };
     }
     const next = this.#unseal(unfinished.sealed ?? '');
@@ -209,9 +222,14 @@ export class Rotation {
       const found = await this.#steps.check(order.group);
       if (found === null) return {};
       const { number = 0, step = 'finish', next = '' } = found.entry ?? {};
-      const value = step !== 'finish' ? next : order.publicKey === this.#key.publicKey ? found.inForce[0] : undefined;
+      const value =
+        step !== 'finish'
+          ? next
+          : order.publicKey === this.#options.credentials.publicKey
+            ? found.inForce[0]
+            : undefined;
       const sealed = value === undefined ? undefined : this.#seal(value, order.publicKey);
-      return { state: { publicKey: this.#key.publicKey, user: found.user, number, step, sealed } };
+      return { state: { publicKey: this.#options.credentials.publicKey, user: found.user, number, step, sealed } };
     }
     if (order.step !== 'add') await this.#steps.advance(order, order.step);
     else await this.#steps.add({ group: order.group, number: order.number, next: this.#unseal(order.sealed) });
@@ -223,7 +241,7 @@ export class Rotation {
   }
 
   #unseal(sealed: string): string {
-    const value = unseal(sealed, this.#key, this.#options.credentials.secrets());
+    const value = this.#options.credentials.unseal(sealed);
     if (value !== null) return value;
     throw new AppError('E_BUSY', 'the new value was sealed with another secret, or before this monitor restarted');
   }

@@ -2,6 +2,7 @@
 
 import { engineOf } from '../engines/registry.js';
 import { createChannels } from '../events/notifications/create-channels.js';
+import { hasInterface } from '../platform/endpoint/own-address.js';
 import { nodeTcp } from '../platform/endpoint/tcp.js';
 import { nodeFileSystem } from '../platform/files/file-system.js';
 import { createCoprocessPool } from '../platform/processes/coprocess.js';
@@ -21,6 +22,7 @@ export function systemEnvironment(own: Pick<Environment, 'log' | 'lastLines' | '
     random: Math.random,
     tcp: nodeTcp,
     fs: nodeFileSystem,
+    hasInterface,
     engineOf,
     openPrograms: () => createCoprocessPool({ timers, log: own.log }),
     openChannels: (receivers, { name: hostName, monitor: self }) =>

@@ -36,6 +36,7 @@ export const ERROR_CODES = [
   'E_ENGINE_OPERATION',
   'E_NOT_OWNER',
   'E_UNSAFE',
+  'E_UNCONFIRMED',
   'E_ROLLED_BACK',
   'E_TIMEOUT',
   'E_SETUP',

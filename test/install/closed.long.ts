@@ -119,7 +119,7 @@ for (const engine of ENGINES) {
       it('joins again by the advice of ts join, as a former master that has lost the files of its monitor', async () => {
         const lost = await site.shownMaster();
         await lost.run(`systemctl mask --runtime quorated; systemctl kill --signal=KILL quorated
-          systemctl stop quorated; systemctl unmask --runtime quorated; rm -r /etc/quorate/quorate.yaml /var/lib/quorate/*`);
+          systemctl stop quorated; systemctl unmask --runtime quorated; rm -r /etc/quorate/*.yaml /var/lib/quorate/*`);
         const asked = site.other(lost);
         await waitFor('another master', async () => (await site.shownMaster(asked).catch(() => lost)) !== lost, 60_000);
         await asked.until(`ts remove host ${lost.address} --force`);
@@ -170,7 +170,7 @@ for (const engine of ENGINES) {
       await site.settle();
       for (const host of site.hosts) await host.run('nft list table inet quorate_gate');
       const master = await site.shownMaster();
-      await master.run('ts release --yes');
+      await master.run('ts release --yes --force');
       for (const host of site.hosts) expect(await host.run('nft list tables')).not.to.include('quorate_gate');
       await master.run('systemctl disable quorated');
       await powerCycle(master);

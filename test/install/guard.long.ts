@@ -16,7 +16,7 @@ describe('stock Debian hosts without nftables', () => {
     const withoutNft = (script: string) => script.replace(/^apt-get install.*/m, '$&; rm /usr/sbin/nft');
     output = await site.follow('README.md#Quick start', withoutNft);
     // Redis itself would never refuse the writes.
-    await site.host('10.0.0.5').run('ts config set min_healthy_replicas 0');
+    await site.host('10.0.0.5').run('ts config set min_healthy_replicas 0 --yes');
   });
   beforeEach(() => site.settle());
   after(() => site?.close());

@@ -20,7 +20,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
   before(async function () {
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open();
-    await site.follow('README.md#Quick start');
+    await site.follow('README.md#Quick start', (script) => script.replace(/ --virtual-address \S+/, ''));
     await site.settle();
   });
   after(() => site?.close());
@@ -42,7 +42,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
 
   it('list all members in the file of each host, and renew their certificates from a timer', async () => {
     const lists = async () =>
-      (await onAll('cat /etc/quorate/quorate.yaml')).join('').match(/\[(?:10\.0\.0\.\d(?:, )?){3}]/g);
+      (await onAll('cat /etc/quorate/members.yaml')).join('').match(/\[(?:10\.0\.0\.\d(?:, )?){3}]/g);
     await waitFor('three peers and three servers in each file', async () => (await lists())?.length === 6, 30_000);
     const host = site.host('10.0.0.6');
     const renewal = `systemctl is-active quorate-certificate.timer
@@ -189,7 +189,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
     await site.settle();
     expect(await redis('GET order')).to.equal('1\n');
     await site.follow('docs/guides/backups.md#Schedule');
-    await site.host('10.0.0.5').run('ts config unset backup');
+    await site.host('10.0.0.5').run('ts config unset backup --yes');
   });
 
   it('save the writes that only the old master has, including those in its append-only file', async () => {
@@ -221,8 +221,6 @@ describe('three stock Debian hosts, installed as the guides say', () => {
   });
 
   it('can move a virtual address with the privileges that the guide gives them', async () => {
-    const line = '    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]';
-    for (const host of site.hosts) await host.run(`echo '${line}' >> /etc/quorate/quorate.yaml`);
     await site.follow('docs/guides/virtual-address.md');
     const ping = `redis-cli -h 10.0.0.100 ${PASSWORD} ROLE | head -1`;
     expect(await site.host('10.0.0.7').run(ping)).to.equal('master\n');
@@ -311,19 +309,18 @@ describe('three stock Debian hosts, installed as the guides say', () => {
     const writes = await site.write();
     expect(await first.run('ts config set groups.telemetry.reboot_after 70s')).to.include('in force on all');
     await second.run('ts config unset groups.telemetry.reboot_after');
-    await onAll(`echo -e 'port 6380\\nprotected-mode no\\ndir /var/lib/redis\\ndbfilename cache.rdb' > /etc/redis/cache.conf
+    await onAll(`echo -e 'port 6380\\nrequirepass cached\\nmasterauth cached\\ndir /var/lib/redis\\ndbfilename cache.rdb' > /etc/redis/cache.conf
       [ "$(ip address show to 10.0.0.5)" ] || echo 'replicaof 10.0.0.5 6380' >> /etc/redis/cache.conf
       chown redis /etc/redis/cache.conf
       systemd-run --unit cache --uid redis redis-server /etc/redis/cache.conf
-      until redis-cli -e -p 6380 PING; do sleep 0.1; done
-      cp -p /etc/quorate/quorate.yaml before.yaml
-      sed -i '/^groups:/a \\  - { name: cache, servers: [10.0.0.5:6380, 10.0.0.6:6380, 10.0.0.7:6380] }' /etc/quorate/quorate.yaml
-      systemctl reload quorated`);
-    await first.run('ts add group cache');
+      until redis-cli -e -a cached -p 6380 PING; do sleep 0.1; done`);
+    const servers = '--servers 10.0.0.5:6380,10.0.0.6:6380,10.0.0.7:6380';
+    await second.run(`echo cached > cache-password; ts add group cache ${servers} --password-file cache-password`);
     await site.settle();
-    expect(await first.run('redis-cli -p 6380 SET key value')).to.equal('OK\n');
+    expect(await first.run('redis-cli --no-auth-warning -a cached -p 6380 SET key value')).to.equal('OK\n');
+    expect(await first.run('nft list set inet quorate_watchdog armed')).to.include('6380');
     await second.run('ts remove group cache');
-    await onAll('cp -p before.yaml /etc/quorate/quorate.yaml; systemctl reload quorated; systemctl stop cache');
+    await onAll('systemctl stop cache');
     expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
   });
 

@@ -86,6 +86,8 @@ for (const engine of ENGINES) {
       await first.reboot();
       await site.settle();
       await underWrites(await master(), () => first.run('ts check quorum'));
+      await first.run(`ts switchover ${first.address}`);
+      await waitFor('the virtual address', async () => (await first.run('ip address')).includes('10.0.0.100/32'));
     });
 
     it('go up, down and up again to a release with one more feature level, and keep their master @long', async () => {
@@ -123,7 +125,9 @@ for (const engine of ENGINES) {
 
     it('go on replicating after the release and the purge, also after a reboot of the master @long', async () => {
       const last = await master();
-      await underWrites(last, () => site.follow('docs/guides/uninstall.md'));
+      await underWrites(last, () =>
+        site.follow('docs/guides/uninstall.md', (script) => script.replace('ts release', '$& --force')),
+      );
       await last.reboot();
       await waitFor('a write', async () => (await write(last)).code === 0, 30_000);
       await underWrites(last, () =>

@@ -70,7 +70,7 @@ describe('three stock Debian hosts with Redis Sentinel', function () {
     for (const host of site.hosts) {
       await host.run(`${ask} && ts check config /etc/quorate/quorate.yaml`);
       expect(await holds(host, 'systemctl is-enabled redis-sentinel')).to.equal(false);
-      await waitFor('the end of the takeover', () => holds(host, '! grep takeover_from /etc/quorate/quorate.yaml'));
+      await waitFor('the end of the takeover', () => holds(host, '! grep takeover_from /etc/quorate/*.yaml'));
     }
     expect((await site.master()).address).to.equal('10.0.0.5');
     expect(await processes()).to.deep.equal(before);

@@ -48,7 +48,7 @@ describe("three stock Debian hosts with Debian's Valkey", function () {
 
   it('go on replicating after the release and the purge, also after a reboot of the master', async () => {
     const last = await master();
-    await site.follow('docs/guides/uninstall.md');
+    await site.follow('docs/guides/uninstall.md', (script) => script.replace('ts release', '$& --force'));
     for (const host of site.hosts) {
       await host.run('test ! -e /etc/systemd/system/quorate-process@.service.d');
       expect(await host.run('cat /etc/valkey/valkey.conf')).not.to.include('redis-managed.conf');

@@ -140,7 +140,7 @@ END
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
   rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
-  for name in secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
+  for name in members.yaml secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members /run/quorate-block /run/private/quorate-block
   rm -rf /var/lib/quorate-gate /var/lib/private/quorate-gate

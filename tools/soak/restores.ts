@@ -64,7 +64,7 @@ async function injectFaults(
     totals.changes += Number((await lab.master()) !== master);
   }
   await lab.writers.stop();
-  await succeedOn(first, 'config', 'unset', 'backup');
+  await succeedOn(first, 'config', 'unset', 'backup', '--yes');
   process.stdout.write(
     `${totals.rounds} rounds, ${totals.changes} changes of master, ${totals.outages} outages of the archive\n`,
   );

@@ -8,16 +8,27 @@ import {
   type ConfigDocument,
 } from '../../api/config.js';
 import { retryOnConflict } from '../../config/cluster/conflicts.js';
+import type { Permit } from '../../config/permits.js';
 import type { MonitorClient } from './monitor-client.js';
 
 export interface ConfigOptions {
   readonly force?: boolean | undefined;
+  readonly yes?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
   readonly reason?: string | undefined;
 }
 
-/** Derives the wanted configuration from the one in force. */
-export type ConfigEdit = (current: ConfigDocument) => object;
+/** The fields of `POST /api/v1/config/apply` that say what to change. */
+export interface ConfigBody {
+  readonly configuration: object;
+  readonly file?: string;
+  readonly prune?: boolean;
+  readonly rollback?: boolean;
+  readonly credential?: string;
+  readonly permit?: Permit;
+}
+
+export type ConfigEdit = (current: ConfigDocument) => ConfigBody | Promise<ConfigBody>;
 
 export function fetchConfig(client: MonitorClient): Promise<ConfigDocument> {
   return client.get('/api/v1/config', configDocumentSchema);
@@ -31,7 +42,7 @@ export function editConfig(
 ): Promise<ConfigChangeDocument> {
   return retryOnConflict(async () => {
     const current = await fetchConfig(client);
-    return requestConfig(client, current.revision, edit(current), options);
+    return requestConfig(client, current.revision, await edit(current), options);
   });
 }
 
@@ -39,10 +50,10 @@ export function editConfig(
 export function requestConfig(
   client: MonitorClient,
   base: number,
-  configuration: object,
-  { force = false, dryRun = false, reason = '' }: ConfigOptions,
+  given: ConfigBody,
+  { force = false, yes = false, dryRun = false, reason = '' }: ConfigOptions,
 ): Promise<ConfigChangeDocument> {
-  const body = { base_revision: base, configuration, reason, force, dry_run: dryRun };
+  const body = { ...given, base_revision: base, reason, force, yes, dry_run: dryRun };
   return client.change('POST', '/api/v1/config/apply', { body, read: configChangeDocumentSchema });
 }
 

@@ -23,7 +23,7 @@ export interface HostConfig {
   readonly dataDir: string;
   readonly isPod: boolean;
   /** Null if TLS is off. Without `caFile`, the system's CAs are trusted. */
-  readonly tls: { readonly caFile: string | null } | null;
+  readonly tls: { readonly caFile: string | null; readonly caKeyFile: string | null } | null;
 }
 
 export const DEFAULT_CONFIG_FILE = '/etc/quorate/quorate.yaml';
@@ -38,7 +38,12 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   const { withLocalAddress } = await import('../../config/checks/monitor-address.js');
   try {
     const interfaces = ownInterfaces();
-    const document = withLocalAddress(monitorPartOf(content, parse), (host) => isOwnHost(host, hostname(), interfaces));
+    const own = asMap(asMap(monitorPartOf(content, parse)).get('monitor'));
+    const named = own.get('members_file');
+    const members = typeof named === 'string' ? await readIfPossible(resolve(dirname(file), named)) : null;
+    const peers = asMap(asMap(members && monitorPartOf(members, parse)).get('monitor')).get('peers');
+    const monitor = { ...Object.fromEntries(own), ...(peers !== undefined && { peers }) };
+    const document = withLocalAddress({ monitor }, (host) => isOwnHost(host, hostname(), interfaces));
     return hostConfig(document, dirname(file));
   } catch (cause) {
     throw new AppError('E_CONFIG', `${file} is not a valid configuration`, {
@@ -110,6 +115,12 @@ export async function readCa(config: HostConfig | null): Promise<{ readonly ca: 
   return tls === null ? null : { ca: tls.caFile === null ? null : await readIfPossible(tls.caFile) };
 }
 
+/** The key of the cluster's certificate authority. Null if there is none, and for any user but root. */
+export async function readAuthorityKey(config: HostConfig | null): Promise<string | null> {
+  const file = config?.tls?.caKeyFile ?? null;
+  return file === null ? null : readIfPossible(file);
+}
+
 async function readIfPossible(file: string): Promise<string | null> {
   try {
     return await readFile(file, 'utf8');
@@ -134,7 +145,10 @@ function hostConfig(document: unknown, directory: string): HostConfig {
     secretFile: inDirectory(monitor.get('secret_file')),
     dataDir: typeof dataDir === 'string' ? dataDir : DEFAULT_DATA_DIR,
     isPod: monitor.has('kubernetes'),
-    tls: tls === undefined ? null : { caFile: inDirectory(asMap(tls).get('ca_file')) },
+    tls:
+      tls === undefined
+        ? null
+        : { caFile: inDirectory(asMap(tls).get('ca_file')), caKeyFile: inDirectory(asMap(tls).get('ca_key_file')) },
   };
 }
 

@@ -107,7 +107,7 @@ function shouldTryNext(error: unknown): error is AppError {
   );
 }
 
-async function readNamedConfig(io: Io, { config: named }: CommonOptions): Promise<HostConfig | null> {
+export async function readNamedConfig(io: Io, { config: named }: CommonOptions): Promise<HostConfig | null> {
   const config = await readHostConfig(named ?? io.configFile ?? DEFAULT_CONFIG_FILE);
   if (config !== null || named === undefined) return config;
   throw new AppError('E_CONFIG_FILE', `cannot read ${named}`, {

@@ -5,13 +5,21 @@ import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Definition, type Entry
 const CHANGE = {
   '--reason <text>': 'record a reason in the history',
   '--force': 'accept a change that would stop writes or end a guarantee',
+  '--yes': 'confirm a change that weakens durability, fencing or backups',
   ...DRY_RUN,
   ...JSON_OUTPUT,
 };
 
-const RELEASE_OPTIONS = { ...CHANGE, '--force': 'accept a missing host, or that clients lose their master' };
+const RELEASE_OPTIONS = {
+  '--reason <text>': CHANGE['--reason <text>'],
+  '--force': 'accept a missing host, or that clients lose their master',
+  ...DRY_RUN,
+  ...JSON_OUTPUT,
+};
 
 const changes = () => import('./config/change.js');
+const additions = () => import('./config/add.js');
+const addresses = () => import('./config/address.js');
 const releases = () => import('./config/release.js');
 
 export const CONFIG: Entry = {
@@ -48,23 +56,23 @@ export const CONFIG: Entry = {
       args: '[file]',
       summary: 'change the configuration in an editor',
       example: 'config edit',
-      options: { '--yes': 'apply the changes without asking', ...CHANGE },
+      options: { ...CHANGE, '--yes': 'apply the changes without asking' },
       completes: 'files',
       run: async (io, options, file) => (await import('./config/edit.js')).editInEditor(io, options, file),
     }),
     defineCommand({
       name: 'config apply',
       args: '<file>',
-      summary: 'apply the shared settings of a file to all hosts',
-      example: 'config apply /etc/quorate/quorate.yaml --dry-run',
-      options: { '--prune': 'also remove the groups and receivers that the file does not list', ...CHANGE },
+      summary: 'merge a file into the shared settings',
+      example: 'config apply cluster.yaml --dry-run',
+      options: { '--prune': 'also remove or reset all that the file does not list, and undo commands', ...CHANGE },
       isChange: true,
       completes: 'files',
       run: async (io, options, file) => (await changes()).applyFile(io, options, file),
     }),
     defineCommand({
       name: 'config pull',
-      summary: "update the members in this host's file",
+      summary: "update the members in this host's files",
       example: 'config pull',
       options: { ...DRY_RUN, ...JSON_OUTPUT },
       run: async (io, options) => (await import('./setup/upkeep.js')).pullMembers(io, options),
@@ -88,30 +96,85 @@ export const CONFIG: Entry = {
   ],
 };
 
-export const ADD_GROUP: Definition = defineCommand({
-  name: 'add group',
-  args: '<name>',
-  summary: 'start to supervise a group on all hosts',
-  example: 'add group cache --servers 10.0.0.5:6380,10.0.0.6:6380,10.0.0.7:6380',
-  options: {
-    '--servers <list>': 'its servers, separated by commas (default: the entry in quorate.yaml)',
-    '--engine <name>': 'its engine (default: redis)',
-    '--set <key=value...>': 'further settings',
-    ...CHANGE,
-  },
-  isChange: true,
-  run: async (io, options, name) => (await changes()).addGroup(io, options, name),
-});
+export const ADDITIONS: readonly Definition[] = [
+  defineCommand({
+    name: 'add group',
+    args: '<name>',
+    summary: 'start to supervise a group on all hosts',
+    example: 'add group cache --servers 10.0.0.5:6380,10.0.0.6:6380,10.0.0.7:6380 --password-file password',
+    options: {
+      '--servers <list>': 'its servers, separated by commas (default: the entry in quorate.yaml)',
+      '--engine <name>': 'its engine (default: redis)',
+      '--password-file <file>': 'give the monitors the password in this file',
+      '--user <name>': 'the user that has this password',
+      '--set <key=value...>': 'further settings',
+      ...CHANGE,
+    },
+    isChange: true,
+    run: async (io, options, name) => (await additions()).addGroup(io, options, name),
+  }),
+  defineCommand({
+    name: 'add address',
+    args: '<address>',
+    summary: 'add a virtual address that follows the master',
+    example: 'add address 10.0.0.100',
+    options: {
+      '--interface <name>': 'its interface on every host (default: the one whose subnet contains it)',
+      '--readers': 'let it follow a healthy replica instead',
+      ...GROUP,
+      ...CHANGE,
+    },
+    isChange: true,
+    run: async (io, options, address) => (await addresses()).addAddress(io, options, address),
+  }),
+  defineCommand({
+    name: 'add receiver',
+    args: '<name> [url]',
+    summary: 'send notifications to a URL',
+    example: 'add receiver chat https://hooks.example.org/quorate',
+    options: {
+      '--url-file <file>': 'read the URL from this file, if it is a secret',
+      '--secret-file <file>': "the password of the URL's user, or the key that signs a webhook's requests",
+      '--from <address>': 'the sender of the mail',
+      '--to <list>': 'its recipients, separated by commas',
+      '--events <list>': 'send only these events, separated by commas',
+      '--set <key=value...>': 'further settings',
+      ...CHANGE,
+    },
+    isChange: true,
+    run: async (io, options, name, url) => (await additions()).addReceiver(io, options, name, url),
+  }),
+];
 
-export const REMOVE_GROUP: Definition = defineCommand({
-  name: 'remove group',
-  args: '<name>',
-  summary: 'release one group, without asking',
-  example: 'remove group cache',
-  options: RELEASE_OPTIONS,
-  isChange: true,
-  run: async (io, options, group) => (await releases()).release(io, { ...options, group, yes: true }),
-});
+export const REMOVALS: readonly Definition[] = [
+  defineCommand({
+    name: 'remove group',
+    args: '<name>',
+    summary: 'release one group, without asking',
+    example: 'remove group cache',
+    options: RELEASE_OPTIONS,
+    isChange: true,
+    run: async (io, options, group) => (await releases()).release(io, { ...options, group, yes: true }),
+  }),
+  defineCommand({
+    name: 'remove address',
+    args: '<address>',
+    summary: 'remove a virtual address',
+    example: 'remove address 10.0.0.100 --force',
+    options: { ...GROUP, ...CHANGE },
+    isChange: true,
+    run: async (io, options, address) => (await addresses()).removeAddress(io, options, address),
+  }),
+  defineCommand({
+    name: 'remove receiver',
+    args: '<name>',
+    summary: 'stop sending notifications to a receiver',
+    example: 'remove receiver chat',
+    options: CHANGE,
+    isChange: true,
+    run: async (io, options, name) => (await additions()).removeReceiver(io, options, name),
+  }),
+];
 
 export const RELEASE: Definition = defineCommand({
   name: 'release',

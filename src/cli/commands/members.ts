@@ -11,7 +11,7 @@ import { isWatched, type GroupDocument } from '../../api/group.js';
 import { awaitSync } from './await-sync.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
 import { fetchConfig, requestHosts } from '../client/cluster-config.js';
-import { ADD_GROUP, REMOVE_GROUP } from './config.js';
+import { ADDITIONS, REMOVALS } from './config.js';
 import { readTimeoutMs } from '../terminal/timeout.js';
 import { changeCluster, type GroupChange } from './group-change.js';
 import { WatchedMembers } from './watched-members.js';
@@ -19,7 +19,7 @@ import { WatchedMembers } from './watched-members.js';
 export const MEMBER_COMMANDS: readonly Entry[] = [
   {
     name: 'add',
-    summary: 'add a host, an arbiter or a group',
+    summary: 'add a host, a group, an address or a receiver',
     commands: [
       defineCommand({
         name: 'add host',
@@ -39,12 +39,12 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         isChange: true,
         run: (io, options, address) => addMember(io, 'arbiter', address, options),
       }),
-      ADD_GROUP,
+      ...ADDITIONS,
     ],
   },
   {
     name: 'remove',
-    summary: 'remove a host or a group',
+    summary: 'remove a host, a group, an address or a receiver',
     commands: [
       defineCommand({
         name: 'remove host',
@@ -56,7 +56,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         completes: 'servers',
         run: removeHost,
       }),
-      REMOVE_GROUP,
+      ...REMOVALS,
     ],
   },
   {

@@ -25,6 +25,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       '--group <name>': 'the name of the group, by which clients find its master (default: main)',
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
       '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
+      '--virtual-address <address>': 'an unused IP address of this subnet, which then follows the master',
       '--without-watchdog': 'set watchdog: false, and accept that a master may outlive its monitor',
       ...TOKEN,
       ...HOST,

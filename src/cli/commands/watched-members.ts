@@ -116,7 +116,7 @@ async function relist(
   };
   await editConfig(
     client,
-    ({ configuration }) => ({ ...configuration, groups: configuration.groups.map(relisted) }),
+    ({ configuration }) => ({ configuration: { ...configuration, groups: configuration.groups.map(relisted) } }),
     {},
   );
   return servers;

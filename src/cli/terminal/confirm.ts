@@ -1,11 +1,27 @@
 // Asks the operator a question on the terminal.
 
 import { createInterface } from 'node:readline';
+import { AppError } from '../../platform/errors.js';
+import { printableLines } from '../../platform/values/printable.js';
 import type { Io } from './io.js';
 
 /** False without a terminal, and at the end of the input. */
 export async function confirm(io: Io, question: string): Promise<boolean> {
   return /^y(?:es)?$/i.test((await ask(io, `${question} [y/N]`)) ?? '');
+}
+
+/**
+ * Sends a request. If the monitor wants its consequences confirmed, shows them, asks, and sends it again.
+ * @throws AppError E_UNCONFIRMED unless the operator agrees
+ */
+export async function withConsent<T>(io: Io, yes: boolean | undefined, send: (yes: boolean) => Promise<T>): Promise<T> {
+  try {
+    return await send(yes === true);
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'E_UNCONFIRMED') throw error;
+    if (!(await confirm(io, `${printableLines(error.message)}\nContinue?`))) throw error;
+    return send(true);
+  }
 }
 
 /** Null without a terminal; empty at the end of the input. */

@@ -10,7 +10,7 @@ import {
   withEntries,
   type ClusterDocument,
   type Section,
-} from './document.js';
+} from '../file/document.js';
 
 /** A value that differs. `before` is absent if it was added, `after` if it was removed. */
 export interface Difference {
@@ -79,6 +79,21 @@ export function differenceText({ path, before, after }: Difference): string {
   return after === undefined
     ? `- ${key}: ${valueText(before)}`
     : `~ ${key}: ${valueText(before)} -> ${valueText(after)}`;
+}
+
+/** Says why a change that a file asks for was not made, and how to make it. */
+export function keptText({ path, before, after }: Difference): string {
+  const [key, [section, name]] = [path.join('.'), path];
+  const noun = section === 'groups' ? 'group' : 'receiver';
+  if (path.length === 2 && after === undefined)
+    return `${key} is kept, although the file no longer lists it. To remove it, run: ts remove ${noun} ${name}`;
+  if (path.length === 2)
+    return `${key} stays removed. To add it again, run: ts add ${noun} ${name} ${section === 'groups' ? '--servers LIST' : 'URL'}`;
+  const [now, wanted] = [before === undefined ? 'unset' : valueText(before), valueText(after)];
+  if (path.length === 1 || path.slice(2).join() === 'servers')
+    return `${key} stays ${now}, although the file says ${wanted}. To change the members, use ts add host or ts remove host.`;
+  const word = /^[\w.][\w.:-]*$/.test(wanted) ? wanted : `'${JSON.stringify(after)}'`;
+  return `${key} stays ${now}, as a command has left it, although the file says ${wanted}. To take that value, run: ts config set ${key} ${word}`;
 }
 
 function valueText(value: unknown): string {

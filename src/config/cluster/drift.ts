@@ -4,7 +4,7 @@
 
 import { CLUSTER, hostOf, type GroupState } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
-import { groupNameOf } from './revision.js';
+import { decodeRevision, groupNameOf, type Revision } from './revision.js';
 import type { GroupConfig, MonitorConfig } from '../config.js';
 import { describeIssue, type Issue } from '../file/problem.js';
 import { existsSync, readFileSync } from 'node:fs';
@@ -117,8 +117,9 @@ function serverIssues({ name, servers }: GroupConfig, index: number, { order }: 
  * @throws AppError E_CONFIG if the monitor would not start
  */
 export function readDrift(config: MonitorConfig, file: string): readonly string[] {
-  const records = readRecords(config.stateFile);
-  if (records === null) return [];
+  const state = readState(config.stateFile);
+  if (state === null) return [];
+  const records = byGroupName(state);
   requireKnownPort(config, records);
   const issues = driftIssues(config, records);
   if (issues.length === 0) return [];
@@ -129,15 +130,21 @@ export function readDrift(config: MonitorConfig, file: string): readonly string[
   });
 }
 
+/** The revision in the local state file. Null if there is none, or if this user cannot read the file. */
+export function readStoredRevision({ stateFile }: MonitorConfig): Revision | null {
+  const value = readState(stateFile)?.get(CLUSTER)?.groupState?.value;
+  return value === undefined ? null : decodeRevision(value);
+}
+
 /** Ignores a damaged state file: the daemon reports it when it starts. */
-function readRecords(stateFile: string) {
+function readState(stateFile: string) {
   try {
     const journal = journalOf(stateFile);
     const texts = {
       text: readFileSync(stateFile, 'utf8'),
       journal: existsSync(journal) ? readFileSync(journal, 'utf8') : '',
     };
-    return byGroupName(stateIn(texts, stateFile).records);
+    return stateIn(texts, stateFile).records;
   } catch {
     return null;
   }

@@ -5,6 +5,7 @@ import { likelyEngine } from '../../engines/registry.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { crossIssues } from '../checks/cross-checks.js';
 import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config.js';
+import { withRotations } from '../file/password-file.js';
 import { mappingAt, type Mapping } from '../file/path.js';
 import { describeIssue, fromSchema, type Issue } from '../file/problem.js';
 import { configSchema, type ConfigTree } from '../file/schema.js';
@@ -16,12 +17,14 @@ import {
   groupsIn,
   isSection,
   joinEntry,
+  serversIn,
   sharedKeysIn,
   sharedPartOf,
   type ClusterDocument,
   type Named,
   type Section,
-} from './document.js';
+} from '../file/document.js';
+import { credentialFinder, type StoredCredential } from './stored-credentials.js';
 
 /** What the cluster contributes. */
 export interface Shared {
@@ -32,6 +35,8 @@ export interface Shared {
   readonly formerHosts?: readonly MonitorId[];
   /** The groups that have a group state. Only a host that has the cluster secret can join one. */
   readonly formed?: readonly string[];
+  /** They count only where this host's file has none. */
+  readonly credentials?: readonly StoredCredential[];
 }
 
 export interface Effective {
@@ -63,11 +68,12 @@ export function effectiveConfig(file: HostFile, shared: Shared): Effective {
     groups.length === data.groups.length && groups.every((group, index) => group === data.groups[index]);
   const tree = isAsParsed && unusableReceivers.size === 0 ? parsed : undefined;
   const resolved = resolveConfig(tree ?? configSchema.parse({ ...data, groups, notifications }), file.external);
-  const ofFile = new Map(file.config.groups.map((group) => [group.name, group]));
+  const credentialsOf = credentialSource(file, shared);
+  const secretOf = secretSource(file, shared);
   const config = {
     ...resolved,
-    groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group, ofFile.get(group.name)) })),
-    notifications: resolved.notifications.map((receiver) => ({ ...receiver, secret: secretOf(receiver, file) })),
+    groups: resolved.groups.map((group) => ({ ...group, ...credentialsOf(group) })),
+    notifications: resolved.notifications.map((receiver) => ({ ...receiver, secret: secretOf(receiver) })),
   };
   return { config, entries: new Map(groups.map((group) => [group.name, group])), unusable, unusableReceivers };
 }
@@ -89,9 +95,7 @@ export function documentProblems(file: HostFile, shared: Shared): readonly strin
   const ownHint = `; this key belongs in the entry of the same name in ${file.path}, followed by: systemctl reload quorated`;
   return [
     ...[...invalid, ...related].map((issue) => issueText(issue, data) + (isOwnKey(issue, data) ? ownHint : '')),
-    ...[...passwordProblems(file, shared).values()].map(
-      (problem) => `${problem}; list the server there on each host, and run: systemctl reload quorated`,
-    ),
+    ...passwordProblems(file, shared).values(),
   ];
 }
 
@@ -99,13 +103,22 @@ export function documentProblems(file: HostFile, shared: Shared): readonly strin
 function passwordProblems(file: HostFile, shared: Shared): ReadonlyMap<string, string> {
   const { document, hosts, formerHosts = [], formed } = shared;
   const [ownEntry, formedNames] = [ownEntries(file), new Set(formed)];
+  const storedFor = credentialFinder(shared.credentials ?? [], 'groups');
   const problems = document.groups.flatMap((group) => {
     const entry = ownEntry(group);
-    if (entry?.['auth'] === undefined || formedNames.has(group.name)) return [];
-    const listed = serversIn(sharedPartOf({ groups: [entry] }).groups[0]).map(serverId);
-    const trusted = [...listed, ...hosts, ...formerHosts].map(hostOf);
-    const foreign = serversIn(group).filter((server) => !trusted.includes(hostOf(serverId(server))));
-    const problem = `groups.${group.name}.servers: its password is not sent to ${foreign.join(', ')}, which is neither on a host of the cluster nor in ${file.path}`;
+    const isInFile = entry?.['auth'] !== undefined;
+    const listed = isInFile ? serversIn(sharedPartOf({ groups: [entry] }).groups[0]) : storedFor(group)?.servers;
+    if (listed === undefined || formedNames.has(group.name)) return [];
+    const trusted = [...listed.map(serverId), ...hosts, ...formerHosts].map(hostOf);
+    const ports = listed.map((server) => splitAddress(server).port);
+    const foreign = serversIn(group).filter(
+      (server) =>
+        !trusted.includes(hostOf(serverId(server))) || !(isInFile || ports.includes(splitAddress(server).port)),
+    );
+    const reason = isInFile
+      ? `is neither on a host of the cluster nor in ${file.path}; list the server there on each host, and run: systemctl reload quorated`
+      : `it was not given for; run: ts add group ${group.name} --servers LIST --password-file FILE`;
+    const problem = `groups.${group.name}.servers: its password is not sent to ${foreign.join(', ')}, which ${reason}`;
     return foreign.length === 0 ? [] : [[group.name, problem] as const];
   });
   return new Map(problems);
@@ -124,16 +137,31 @@ export function ownEntries({ data }: HostFile): OwnEntry {
 
 type Combined = Mapping & Readonly<Record<Section, readonly Named[]>>;
 
-function combined(file: HostFile, { document, hosts }: Shared): Combined {
+function combined(file: HostFile, { document, hosts, credentials = [] }: Shared): Combined {
   const monitor = { ...mappingAt(file.data, ['monitor']), peers: hosts };
-  const ownEntry = ownEntries(file);
-  const groups = document.groups.map((group) => joinEntry('groups', group, ownEntry(group)));
-  const written = entriesIn(file.data, 'notifications');
+  const [ownEntry, passwordFor] = [ownEntries(file), credentialFinder(credentials, 'groups')];
+  const groups = document.groups.map((group) => {
+    const stored = passwordFor(group);
+    // The entry changes when the operator gives another password, but not in a rotation.
+    const auth = stored && { ...(stored.user !== null && { user: stored.user }), password: `#${stored.revision}` };
+    return joinEntry('groups', group, { ...(auth && { auth }), ...ownEntry(group) });
+  });
+  const urlFor = credentialFinder(credentials, 'notifications');
   const notifications = entriesIn(document, 'notifications').map((receiver) => {
-    const own = written.find(({ name, type }) => name === receiver.name && type === receiver['type']);
-    return joinEntry('notifications', receiver, own);
+    const stored = urlFor(receiver);
+    return joinEntry('notifications', receiver, ownReceiver(file, receiver) ?? (stored && { url: stored.url }));
   });
   return { ...file.data, monitor, groups, notifications };
+}
+
+function ownReceiver({ data }: HostFile, receiver: Named): Named | undefined {
+  return entriesIn(data, 'notifications').find(({ name, type }) => name === receiver.name && type === receiver['type']);
+}
+
+/** Whether this host would ignore a stored credential, because its file has one for the same entry. */
+export function isShadowed(file: HostFile, { section, name, kind }: StoredCredential): boolean {
+  if (section === 'notifications') return ownReceiver(file, { name, type: kind }) !== undefined;
+  return ownEntries(file)({ name, engine: kind })?.['auth'] !== undefined;
 }
 
 /** `invalid`: values that cannot be parsed. `related`: violated rules that involve several keys. */
@@ -185,16 +213,23 @@ function withOwnServer(group: Named, entry: Named | undefined, file: HostFile): 
   return servers.some(isHere) ? group : { ...group, servers: [...servers, ...own] };
 }
 
-export function serversIn(group: Named | undefined): readonly string[] {
-  const servers = group?.['servers'];
-  return Array.isArray(servers) ? servers.map(String) : [];
+/** Those of the file were read from other files, and are found by the position of the group in the host's file. */
+function credentialSource(file: HostFile, { credentials = [] }: Shared) {
+  const ofFile = new Map(file.config.groups.map((group) => [group.name, group]));
+  const storedFor = credentialFinder(credentials, 'groups');
+  return ({ name, engine }: GroupConfig): Pick<GroupConfig, 'auth' | 'tls'> => {
+    const [own, stored] = [ofFile.get(name), storedFor({ name, engine })];
+    const { auth = null, tls = null } = own?.engine === engine ? own : {};
+    const source = { group: name, readKeyring: file.readKeyring };
+    return { auth: auth ?? (stored === undefined ? null : withRotations(stored, source)), tls };
+  };
 }
 
-/** These were read from other files, and are found by the position of the group in the host's file. */
-function credentialsOf({ engine }: GroupConfig, own: GroupConfig | undefined): Pick<GroupConfig, 'auth' | 'tls'> {
-  return own?.engine === engine ? { auth: own.auth, tls: own.tls } : { auth: null, tls: null };
-}
-
-function secretOf({ name, type }: ReceiverConfig, { config }: HostFile): string | null {
-  return config.notifications.find((each) => each.name === name && each.type === type)?.secret ?? null;
+/** A password of the file is never sent to a URL of the cluster. */
+function secretSource({ config }: HostFile, { credentials = [] }: Shared) {
+  const storedFor = credentialFinder(credentials, 'notifications');
+  return ({ name, type }: ReceiverConfig): string | null => {
+    const own = config.notifications.find((each) => each.name === name && each.type === type);
+    return (own ?? storedFor({ name, type }))?.secret ?? null;
+  };
 }

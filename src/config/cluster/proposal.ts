@@ -6,19 +6,19 @@ import { isWatched } from '../checks/watched-checks.js';
 import { keyNamesUnder } from '../file/describe.js';
 import { isMapping, valueAt } from '../file/path.js';
 import { unknownKey } from '../file/problem.js';
-import { valueDifferences } from './changes.js';
+import { valueDifferences, type Difference } from './changes.js';
 import {
   entriesIn,
   isNamed,
   isSection,
   SECTIONS,
+  serversIn,
   sharedPartOf,
   splitEntry,
   type ClusterDocument,
   type Named,
   type Section,
-} from './document.js';
-import { serversIn } from './effective.js';
+} from '../file/document.js';
 
 /** The present members. Those of a led group are in its group state, which takes precedence over the document. */
 export interface Members {
@@ -63,6 +63,38 @@ export function readProposal(data: unknown, current: ClusterDocument, members: M
   return document;
 }
 
+/**
+ * Checks the form of a file whose sections and entries may be partial. `complete` fills in what identifies an entry.
+ * @throws AppError E_CONFIG, with one line per problem
+ */
+export function readPartial(data: unknown, complete: (data: unknown) => ClusterDocument): ClusterDocument {
+  refuse(shapeProblems(isMapping(data) ? { groups: [], ...data } : data));
+  const document = complete(data);
+  for (const section of SECTIONS) {
+    const entries = entriesIn(document, section);
+    const repeated = entries.length - new Set(entries.map(({ name }) => name)).size > 0;
+    refuse(repeated ? [`${section}: two entries have the same name; merge them`] : []);
+  }
+  requireShared(document);
+  return document;
+}
+
+/**
+ * `ts` checks this too, so that it sends no password that was given as a setting.
+ * @throws AppError E_CONFIG if an entry has a key that is not shared
+ */
+export function requireShared(document: ClusterDocument): void {
+  refuse(
+    SECTIONS.flatMap((section) => entriesIn(document, section).flatMap((entry) => ownKeyProblems(section, entry))),
+  );
+}
+
+/** Only commands change the hosts, so an old file cannot bring back a removed one. */
+export function hostsKept(data: unknown, { hosts }: Members): readonly Difference[] {
+  const after = valueAt(data, ['hosts']);
+  return hostProblems(after, hosts).length === 0 ? [] : [{ path: ['hosts'], before: hosts, after }];
+}
+
 /** @throws AppError E_CONFIG unless there are no problems */
 export function refuse(problems: readonly string[]): void {
   if (problems.length > 0) throw new AppError('E_CONFIG', problems.join('\n'), { hint: 'Nothing was changed.' });
@@ -96,8 +128,8 @@ function hostProblems(listed: unknown, hosts: readonly MonitorId[]): readonly st
 function ownKeyProblems(section: Section, entry: Named): readonly string[] {
   const why =
     section === 'groups'
-      ? 'is not a shared setting of this engine; paths, commands and credentials'
-      : 'is not a shared setting of this type; URLs, paths, and the command and events of a program';
+      ? 'is not a shared setting of this engine; give a password with ts add group NAME --password-file FILE. Paths and commands'
+      : 'is not a shared setting of this type; give a URL with ts add receiver NAME URL. Paths, and the command and events of a program,';
   return valueDifferences({}, splitEntry(section, entry).own).map(({ path }) => {
     const known = path.findIndex(
       (key, depth) => !keyNamesUnder([`${section}[]`, ...path.slice(0, depth)].join('.')).includes(key),

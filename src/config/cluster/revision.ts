@@ -6,15 +6,33 @@ import { MAX_VALUE_LENGTH, type Value } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import { LEVELS } from '../../platform/version.js';
+import { permitSchema, type Permit } from '../permits.js';
 import { accessPolicySchema, changePolicy, DEFAULT_POLICY, type AccessChange, type AccessPolicy } from './access.js';
+import { NO_ORIGINS, originsSchema, withCommand, type Origins } from './applied-files.js';
 import { differences, undo, type Difference } from './changes.js';
-import { sharedPartOf, type ClusterDocument } from './document.js';
+import { sharedPartOf, type ClusterDocument } from '../file/document.js';
 import { historyEntrySchema } from './history-schema.js';
+import { credentialChanges, stillNeeded, storedCredentialSchema, type StoredCredential } from './stored-credentials.js';
 
-export interface Revision {
+/** The part of a revision from which each host derives what it runs. */
+export interface Content {
+  readonly document: ClusterDocument;
+  readonly credentials: readonly StoredCredential[];
+  readonly permits: readonly Permit[];
+}
+
+/** Keys that are not shared are dropped. */
+export const contentSchema = z.object({
+  document: z.pipe(z.unknown(), z.transform(sharedPartOf)),
+  credentials: z.array(storedCredentialSchema),
+  permits: z.array(permitSchema),
+});
+
+export interface Revision extends Content {
   /** 0 until the cluster has stored its first revision; this host's file applies until then. */
   readonly number: number;
-  readonly document: ClusterDocument;
+  /** Which keys of the document come from which file. */
+  readonly origins: Origins;
   /** Not part of the document, so that no edit or rollback changes it. */
   readonly access: AccessPolicy;
   /** The feature level. Not part of the document either. */
@@ -38,23 +56,29 @@ export interface HistoryEntry {
 const MAX_HISTORY = 100;
 
 export function revisionOfFile(data: unknown): Revision {
-  const level = LEVELS.oldest;
-  return { number: 0, document: sharedPartOf(data), access: DEFAULT_POLICY, level, added: new Map(), history: [] };
+  const content = { document: sharedPartOf(data), credentials: [], permits: [], origins: NO_ORIGINS };
+  return { ...content, number: 0, access: DEFAULT_POLICY, level: LEVELS.oldest, added: new Map(), history: [] };
 }
 
+/** Without `origins`, the changes count as those of a command. */
 export function nextRevision(
   base: Revision,
-  document: ClusterDocument,
+  next: Pick<Revision, 'document'> & Partial<Pick<Revision, keyof Content | 'origins'>>,
   author: Pick<HistoryEntry, 'at' | 'by' | 'reason'>,
 ): Revision {
+  const { document, credentials = base.credentials, permits = base.permits } = next;
   const number = base.number + 1;
   const known = new Set(base.document.groups.map(({ name }) => name));
   const added = document.groups.flatMap(({ name }) => {
     const revision = known.has(name) ? base.added.get(name) : number;
     return revision === undefined ? [] : [[name, revision] as const];
   });
-  const entry = { revision: number, ...author, changes: differences(base.document, document) };
-  return { ...base, number, document, added: new Map(added), history: [...base.history, entry].slice(-MAX_HISTORY) };
+  const ofDocument = differences(base.document, document);
+  const changes = [...ofDocument, ...credentialChanges(base.credentials, credentials)];
+  const history = [...base.history, { revision: number, ...author, changes }].slice(-MAX_HISTORY);
+  const origins = next.origins ?? withCommand(base.origins, ofDocument);
+  const content = { document, credentials: stillNeeded(credentials, document, history), permits };
+  return { ...base, ...content, number, origins, added: new Map(added), history };
 }
 
 /** Throws like `changePolicy`. */
@@ -121,9 +145,9 @@ const MAX_PLAIN_BYTES = 32_768;
  * Drops as much old history as the size limits require.
  * @throws AppError E_CONFIG if the document alone is too large
  */
-export function encodeRevision({ number, document, access, level, added, history }: Revision): Value {
+export function encodeRevision({ number, level, added, history, ...rest }: Revision): Value {
   const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
-  const content = { document, access, added: [...added] };
+  const content = { ...rest, added: [...added] };
   let bytes = sizeOf({ ...content, history });
   for (let dropped = 0; dropped <= history.length; dropped++) {
     if (bytes <= MAX_REVISION_BYTES) {
@@ -138,18 +162,18 @@ export function encodeRevision({ number, document, access, level, added, history
   });
 }
 
-const encodedSchema = z.object({
-  document: z.unknown(),
+const encodedSchema = z.extend(contentSchema, {
+  origins: originsSchema,
   access: accessPolicySchema,
   added: z.array(z.tuple([z.string(), z.int()])),
   history: z.array(historyEntrySchema),
 });
 
-/** Null if the text is malformed. Keys that are not shared are dropped. */
+/** Null if the text is malformed. */
 export function decodeRevision({ revision, level, text }: Value): Revision | null {
   const { data } = encodedSchema.safeParse(parseJson(expanded(text)));
   if (data === undefined) return null;
-  return { ...data, number: revision, level, document: sharedPartOf(data.document), added: new Map(data.added) };
+  return { ...data, number: revision, level, added: new Map(data.added) };
 }
 
 /** Empty if it cannot be decompressed. */

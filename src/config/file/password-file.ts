@@ -5,27 +5,26 @@ import { entryOf, parseKeyring, valuesInForce, type Keyring } from '../../store/
 
 export interface PasswordSource {
   readonly group: string;
-  /** The absolute path of `password_file`. */
-  readonly file: string;
-  readonly readFile: () => string;
+  /** Absent if the cluster holds the password. */
+  readonly file?: { readonly path: string; readonly read: () => string };
   readonly readKeyring: () => string;
 }
 
 /**
- * Each access reads both files. While one is unreadable or empty, as it may be while it is being replaced, its last
+ * Each access reads the keyring and the file. While one is unreadable or empty, as it may be while it is being replaced, its last
  * content is kept.
  */
-export function withPasswordFile({ user, password }: Auth, source: PasswordSource): Auth {
+export function withRotations({ user, password }: Auth, source: PasswordSource): Auth {
   let inFile = password ?? '';
   let keyring: Keyring = [];
   const passwords = (): readonly string[] => {
-    inFile = orEmpty(source.readFile) || inFile;
+    inFile = (source.file && orEmpty(source.file.read)) || inFile;
     keyring = parseKeyring(orEmpty(source.readKeyring)) ?? keyring;
     return valuesInForce(entryOf(keyring, source.group), [inFile]);
   };
   return {
     user,
-    file: source.file,
+    ...(source.file && { file: source.file.path }),
     get password() {
       return passwords()[0] ?? null;
     },

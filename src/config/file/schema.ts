@@ -208,6 +208,11 @@ const monitor = z.strictObject({
     'none; see `without_secret`',
     'File containing the shared secret, at least 16 characters. It may contain several, one per line: the monitor uses the first and accepts all. Change it with `ts rotate secret`.',
   ),
+  members_file: optional(
+    path,
+    'none',
+    'Written by `ts setup` and `ts join`: the file in which root keeps `peers`, `admission`, `takeover_from` and the `servers` of each group up to date.',
+  ),
   admission: optional(
     text('an admission'),
     'none',

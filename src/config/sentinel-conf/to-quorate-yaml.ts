@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { Document, isCollection } from 'yaml';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 import { RESP_PORT, splitAddress } from '../../platform/endpoint/host-port.js';
-import type { Named } from '../cluster/document.js';
+import type { Named } from '../file/document.js';
 import type { Mapping } from '../file/path.js';
 import { isWildcard, type Deployment } from './deployment.js';
 import type { SentinelGroup } from './read.js';

@@ -75,6 +75,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   continuesAlone?(values: ValuesOf<Keys>): boolean;
   /** A shared server setting under which acknowledged writes can vanish unnoticed, such as `fsync is off`; else null. */
   unsafeSetting?(values: ValuesOf<Keys>): string | null;
+  /** What a change of the engine's own shared keys would weaken or discard, one sentence each. */
+  losses?(before: ValuesOf<Keys>, after: ValuesOf<Keys>): readonly string[];
   /** The servers whose acknowledgements do not count. */
   neverSynchronous?(values: ValuesOf<Keys>): readonly string[];
   /** Any responding server may become the first master. Otherwise the operator chooses among several. */
@@ -140,9 +142,9 @@ export interface ServerAccess {
 export interface Auth {
   /** Null: the default user. */
   readonly user: string | null;
-  /** With a `file`, each access reads it again: take the value at each login, and do not copy this object. */
+  /** Each access may read files again: take the value at each login, and do not copy this object. */
   readonly password: string | null;
-  /** With a `file`: `password`, and during a rotation the other one. Read again like `password`. */
+  /** If it can be rotated: `password`, and during a rotation the other one. Read again like `password`. */
   readonly passwords?: readonly string[];
   /** The absolute path of `password_file`. */
   readonly file?: string;

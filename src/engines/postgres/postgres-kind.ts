@@ -3,7 +3,7 @@
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
 import { POSTGRES_KEYS, POSTGRES_PORT, neverSynchronous } from './host/keys.js';
-import { unsafeParameter } from './host/shared-settings.js';
+import { sharedLosses, unsafeParameter } from './host/shared-settings.js';
 
 const SERVER_JOBS = ['prepare', 'save', 'load', 'discard', 'reinit', 'restart'] as const;
 const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration'] as const;
@@ -32,6 +32,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
   continuesAlone: ({ postgres }) => postgres?.when_alone === 'continue',
   unsafeSetting: ({ postgres }) => unsafeParameter(postgres?.parameters ?? {}, postgres?.acknowledgements ?? 0),
+  losses: (before, after) => sharedLosses(before.postgres ?? {}, after.postgres ?? {}),
   neverSynchronous: ({ postgres }) => (postgres === undefined ? [] : neverSynchronous(postgres)),
   releaseEffects: ({ postgres }) => [
     "The master's standby.signal, the fence in pg_hba.conf and Quorate's replication slots are removed, and your own timeouts are restored.",

@@ -34,6 +34,10 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   heldWrites: 'wait',
   keys,
   sharedKeys: ['replica_timeout'],
+  losses: (before, after) =>
+    after.replica_timeout > before.replica_timeout
+      ? ['a master that has lost its replicas would accept writes for longer (replica_timeout)']
+      : [],
   jobs: () => ['reinit'],
   backupTool: async (settings, options) => (await import('./backup/backup-tool.js')).redisBackupTool(settings, options),
   setup: async () => (await import('./setup/setup.js')).redisSetup,

@@ -118,21 +118,22 @@ export function expires({ method, settings }: BackupFacts): boolean {
   return method !== 'repository' || (settings.keep ?? settings.max_age) !== undefined;
 }
 
+/** The limits with their defaults. One that does not apply is infinite. */
+export function retentionOf({ keep, max_age }: BackupFacts['settings']): { keep: number; maxAgeMs: number } {
+  const unlimited = Number.POSITIVE_INFINITY;
+  return { keep: keep ?? (max_age === undefined ? DEFAULT_KEEP : unlimited), maxAgeMs: max_age ?? unlimited };
+}
+
 /** Only later good backups push one out, and the last verified one stays. So no failure removes a good backup. */
 export function expiredBackups(facts: BackupFacts): readonly string[] {
-  const {
-    max_age = Number.POSITIVE_INFINITY,
-    keep = Number.isFinite(max_age) ? Number.POSITIVE_INFINITY : DEFAULT_KEEP,
-    interval,
-    verify,
-    verify_interval,
-  } = facts.settings;
+  const { interval, verify, verify_interval } = facts.settings;
+  const { keep, maxAgeMs } = retentionOf(facts.settings);
   if (!expires(facts) || lastFailure(facts) !== undefined) return [];
   const all = facts.backups.filter((backup) => isPast(backup, facts));
   const good = all.filter(isGood);
   const failed = all.filter((backup) => !isGood(backup) && backup.problem === null && backup.type !== 'saved');
   const isPushedOutBy = (later: readonly Backup[], { startedUnixMs }: Backup): boolean =>
-    startedUnixMs < Math.max(later.at(-keep)?.startedUnixMs ?? 0, (later.at(-1)?.startedUnixMs ?? 0) - max_age);
+    startedUnixMs < Math.max(later.at(-keep)?.startedUnixMs ?? 0, (later.at(-1)?.startedUnixMs ?? 0) - maxAgeMs);
   // A repository keeps everything after its oldest backup, so one that was verified once must not stay for ever.
   const isProofKept = facts.method !== 'repository' || (verify && (verify_interval ?? interval) !== undefined);
   const proven = good.findLast(({ verification }) => isProofKept && verification !== undefined);

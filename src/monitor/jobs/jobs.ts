@@ -9,7 +9,7 @@ import type { BackupDocument, BackupSummary, BackupsDocument } from '../../api/b
 import type { JobDocument, JobRequest } from '../../api/job.js';
 import { findLocalServer } from '../../api/probe.js';
 import type { JobRunner } from '../../api/supervisor.js';
-import type { ClusterDocument } from '../../config/cluster/document.js';
+import type { ClusterDocument } from '../../config/file/document.js';
 import type { GroupConfig } from '../../config/config.js';
 import { DEFAULT_BACKUP_SETTINGS } from '../../config/file/schema.js';
 import type { Backup, Job, JobControl, JobResult } from '../../engines/contract/jobs.js';

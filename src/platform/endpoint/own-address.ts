@@ -1,6 +1,7 @@
 // Discovers the IP addresses of this host, and recognizes its name.
 
-import { isIPv4 } from 'node:net';
+import { readFileSync } from 'node:fs';
+import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import { canonicalHost, isHostName, isLoopback } from './host-port.js';
 import { createSocket } from 'node:dgram';
@@ -23,6 +24,33 @@ export function isOwnAddress(host: string, interfaces: Interfaces | null): boole
   if (isIPv4(wanted) && wanted.startsWith('127.')) return true;
   const isWanted = (address: string): boolean => (isIPv4(wanted) ? address : canonicalHost(address)) === wanted;
   return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => isWanted(address)));
+}
+
+/** Unlike `ownInterfaces`, this also finds an interface that is down or has no address. True if that cannot be told. */
+export function hasInterface(name: string): boolean {
+  try {
+    const lines = readFileSync('/proc/self/net/dev', 'utf8').split('\n');
+    return lines.some((line) => line.trimStart().startsWith(`${name}:`));
+  } catch {
+    return true;
+  }
+}
+
+/** The interfaces whose subnet contains the IP address, and of those only the ones with the longest prefix. */
+export function interfacesTowards(address: string, interfaces: Interfaces | null): readonly string[] {
+  const family = isIPv4(address) ? 'ipv4' : 'ipv6';
+  const matches = Object.entries(interfaces ?? {}).flatMap(([label, all = []]) =>
+    all.flatMap(({ cidr, internal, family: own }) => {
+      const [network = '', prefix = ''] = cidr?.split('/') ?? [];
+      if (internal || prefix === '' || own.toLowerCase() !== family) return [];
+      const subnet = new BlockList();
+      subnet.addSubnet(network, Number(prefix), family);
+      // An address may have a label of the form eth0:1.
+      return subnet.check(address, family) ? { name: label.replace(/:.*/, ''), prefix: Number(prefix) } : [];
+    }),
+  );
+  const longest = Math.max(...matches.map(({ prefix }) => prefix));
+  return [...new Set(matches.flatMap(({ name, prefix }) => (prefix === longest ? name : [])))];
 }
 
 /** Whether two host names are equal, or one is the other's first label. */

@@ -20,6 +20,7 @@ import { REQUESTED_STEPS } from '../../api/rotation.js';
 import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
+import { permitSchema } from '../../config/permits.js';
 import { BACKUP_NAME } from '../../engines/contract/jobs.js';
 import { joinAddress, parseAddress, readHost, splitAddress } from '../../platform/endpoint/host-port.js';
 import { MAX_REVISION_BYTES } from '../../config/cluster/revision.js';
@@ -298,29 +299,44 @@ export const removeMemberBody = {
   example: '{"host": "10.0.0.7"}',
 };
 
-export const configBody = {
-  schema: z.strictObject({
-    /** The revision from which `configuration` was derived. If another one is in force, the result is `E_CONFLICT`. */
-    base_revision: z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR)),
-    /** The whole configuration, as `GET /api/v1/config` returns it. `hosts` may be omitted, and cannot be changed. */
-    configuration: z.looseObject({}, 'must be an object'),
-    /** For the history. One line of at most 256 characters. */
-    reason: z.prefault(lineField(0, 256), ''),
-    /** Accepts a change that would stop writes or end a guarantee. */
-    force: z.prefault(z.boolean(FLAG_ERROR), false),
-    /** Validates the change on all reachable hosts, but does not store it. */
-    dry_run: z.prefault(z.boolean(FLAG_ERROR), false),
-  }),
-  example: '{"base_revision": 4, "configuration": {"groups": []}}',
-  maxBytes: MAX_REVISION_BYTES,
-};
-
 const NAME_ERROR = 'must be 1 to 64 letters, digits, dots, hyphens or underscores, and start with a letter or digit';
 const PUBLIC_KEY_ERROR = 'must be 64 lowercase hex digits';
 const SEALED_ERROR = 'must be a value that ts has sealed';
 const nameField = z.string(NAME_ERROR).check(z.regex(KEY_NAME, NAME_ERROR));
 const reasonField = z.prefault(lineField(0, 256), '');
 const flagField = z.prefault(z.boolean(FLAG_ERROR), false);
+const sealedField = z.string(SEALED_ERROR).check(z.regex(/^[\w-]{43}(\.[\w-]+){1,16}$/, SEALED_ERROR));
+
+export const configBody = {
+  schema: z.strictObject({
+    /** The revision from which `configuration` was derived. If another one is in force, the result is `E_CONFLICT`. */
+    base_revision: z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR)),
+    /** The whole configuration, as `GET /api/v1/config` returns it. `hosts` may be omitted, and cannot be changed. */
+    configuration: z.looseObject({}, 'must be an object'),
+    /** The name of the file that `configuration` comes from. It may then be partial, and is [merged](../guides/configuration.md#apply-a-file). */
+    file: z.optional(lineField(0, 256)),
+    /** With `file`: also removes or resets whatever the file does not list, and undoes commands. */
+    prune: flagField,
+    /** The groups and receivers that it adds get back the passwords and URLs that they had before their removal. */
+    rollback: flagField,
+    /** The password of a group, or the URL of a receiver, as `ts` encrypts it. */
+    credential: z.optional(sealedField),
+    /** Root's signature for the servers and addresses that it adds, as `ts` makes it. */
+    permit: z.optional(permitSchema),
+    /** For the history. One line of at most 256 characters. */
+    reason: reasonField,
+    /** Accepts a change that would stop writes or end a guarantee. */
+    force: flagField,
+    /** Confirms a change that weakens durability, fencing or backups. */
+    yes: flagField,
+    /** Validates the change on all reachable hosts, but does not store it. */
+    dry_run: flagField,
+  }),
+  example: '{"base_revision": 4, "configuration": {"groups": []}}',
+  maxBytes: MAX_REVISION_BYTES,
+  // A refused configuration may contain a password. The history has the changes of an accepted one.
+  secrets: ['configuration', 'credential', 'permit'],
+};
 
 export const createKeyBody = {
   schema: z.strictObject({
@@ -398,7 +414,7 @@ export const rotateBody = {
     /** The last [step](../guides/secret.md#how-a-rotation-works) to take. Only `add` begins a rotation. */
     step: z.enum(REQUESTED_STEPS, 'must be add, prefer or finish'),
     /** The new value, as `ts` encrypts it. By default one is generated. */
-    sealed: z.optional(z.string(SEALED_ERROR).check(z.regex(/^[\w-]{43}(\.[\w-]+){1,16}$/, SEALED_ERROR))),
+    sealed: z.optional(sealedField),
     /** Checks all hosts, but changes nothing. */
     dry_run: flagField,
   }),

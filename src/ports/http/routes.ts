@@ -501,13 +501,15 @@ export const ROUTES: readonly Route[] = [
     summary: 'Replaces the cluster configuration.',
     body: configBody,
     response: configChangeDocumentSchema,
-    handle: ({ supervisor, access, request }, { base_revision, configuration, reason, force, dry_run }) =>
-      supervisor.cluster.apply({
+    handle: (call, { base_revision, file, prune, rollback, force, yes, dry_run, ...given }) =>
+      call.supervisor.cluster.apply({
+        ...given,
         baseRevision: base_revision,
-        configuration,
-        by: authorOf({ access, request }),
-        reason,
+        file: file === undefined ? undefined : { name: file, isPruning: prune },
+        isRollback: rollback,
+        by: authorOf(call),
         isForced: force,
+        isConfirmed: yes,
         isDryRun: dry_run,
       }),
   }),

@@ -4,7 +4,7 @@
 import type { ConfigDocument } from '../../api/config.js';
 import { mentionsGroup, withValue } from '../../config/cluster/changes.js';
 import { retryOnConflict } from '../../config/cluster/conflicts.js';
-import { serversIn } from '../../config/cluster/effective.js';
+import { serversIn } from '../../config/file/document.js';
 import { error, OK, readInteger, type Reply } from '../../net/resp-codec/reply.js';
 import { readHost, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
@@ -174,7 +174,8 @@ async function change(
       if (result.kind !== 'wanted') return result;
       ({ forced } = result);
       const request = { baseRevision: current.revision, configuration: result.configuration, ...author };
-      await supervisor.cluster.apply({ ...request, isForced: false, isDryRun: false });
+      // A client of Sentinel cannot be asked, and its command names the one change that it makes.
+      await supervisor.cluster.apply({ ...request, isForced: false, isConfirmed: true, isDryRun: false });
       return OK;
     });
   } catch (cause) {

@@ -50,7 +50,7 @@ describe('three hosts in containers, started as docker/README.md says', function
   async function awaitPeers(hosts: readonly number[]): Promise<void> {
     const peers = `peers: [${hosts.map((n) => `10.77.0.${n}`).join(', ')}]`;
     for (const n of hosts) {
-      const lists = async () => (await inside(`monitor-${n}`, 'cat /etc/quorate/quorate.yaml')).includes(peers);
+      const lists = async () => (await inside(`monitor-${n}`, 'cat /etc/quorate/members.yaml')).includes(peers);
       await eventually(`${peers} on host ${n}`, lists);
     }
   }

@@ -82,7 +82,15 @@ export function createFakeSupervisor(
           hosts: [],
           groups: fake.snapshots.map(({ group, order }) => ({ name: group, servers: order })),
         };
-        return { monitor: fake.monitor, revision: 1, has_quorum: true, configuration, hosts: [], history: [] };
+        return {
+          monitor: fake.monitor,
+          revision: 1,
+          has_quorum: true,
+          public_key: '',
+          configuration,
+          hosts: [],
+          history: [],
+        };
       },
       apply: async (request) => {
         fake.clusterRequests.push(request);
@@ -119,7 +127,7 @@ export function createFakeSupervisor(
       invite: () => '2027-01-01T00:00:00.000Z',
       respond: async () => ({ sealed: '' }),
     },
-    rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.', public_key: '' }),
+    rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.' }),
     release: async () => ({ done: true, groups: [], warnings: [] }),
     refusalOf: () => null,
     listenToSettings: () => () => undefined,

@@ -132,7 +132,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
       [0, /^$/],
       [1, /^ANY 1 /],
     ] as const) {
-      await succeedOn(master, 'config', 'set', 'postgres.acknowledgements', `${count}`, '--force');
+      await succeedOn(master, 'config', 'set', 'postgres.acknowledgements', `${count}`, '--force', '--yes');
       await waitFor(`${count} synchronous standbys`, async () => {
         const [row] = await master.server.sql('show synchronous_standby_names');
         return names.test(String(row?.['synchronous_standby_names']));

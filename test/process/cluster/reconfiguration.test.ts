@@ -58,7 +58,7 @@ describe('a running cluster', () => {
       );
     });
     expect(failures).to.deep.equal([]);
-    await site.run(3, 'config', 'rollback', '1');
+    await site.run(3, 'config', 'rollback', '1', '--yes');
   });
 
   describe('for a Sentinel client', () => {
@@ -175,6 +175,32 @@ describe('a running cluster', () => {
       });
     }
 
+    it('distributes the URL and the secret of one that no file lists, shows neither, and restores them', async () => {
+      const add = ['add', 'receiver', 'ops', webhook('ops').url, '--secret-file', join(site.dir, 'key')];
+      const outputs = [await site.run(2, ...add), await site.run(1, ...add)];
+      expect(outputs[1]).to.include('Nothing to change');
+      const { revision } = await site.configuration(1);
+      await site.run(1, 'remove', 'receiver', 'ops');
+      await site.run(1, 'config', 'rollback', String(revision));
+      await site.run(3, 'check', 'notifications');
+      expect(arrived).to.include('/ops-token test signed');
+      for (const words of [
+        'config history --json',
+        'config show --json',
+        'history --json',
+        'request GET /api/v1/diagnosis',
+      ])
+        outputs.push(await site.run(3, ...words.split(' ')));
+      expect([...outputs, ...HOSTS.map((n) => site.log(n))].join()).not.to.match(/ops-token|signing key/);
+      expect((await site.ts(1, 'add', 'receiver', 'chat', 'http://127.0.0.1/')).stderr).to.include('has its URL');
+      await site.run(1, 'remove', 'receiver', 'ops');
+      const { revision: base_revision, configuration } = await site.configuration(1);
+      const notifications = [...(configuration.notifications ?? []), { name: 'ops', type: 'webhook' }];
+      const body = JSON.stringify({ base_revision, configuration: { ...configuration, notifications } });
+      const anew = await site.ts(1, 'request', 'POST', '/api/v1/config/apply', '--data', body);
+      expect(anew.stdout + anew.stderr).to.include('ops.url: is missing');
+    });
+
     it('changes, removes and restores one while the monitors run', async () => {
       const namesOn = async (n: number) => {
         const { channels } = await get<{ channels: { channel: string }[] }>(n, 'groups/telemetry/notifications');
@@ -182,7 +208,6 @@ describe('a running cluster', () => {
       };
       const { revision } = await site.configuration(1);
       await site.run(2, 'config', 'set', 'notifications.chat.events', '[master-changed]');
-      await awaitKinds('file-outdated');
       await site.run(3, 'config', 'unset', 'notifications.pager');
       for (const n of HOSTS) expect(await namesOn(n)).to.deep.equal(['chat', 'hook']);
       await site.run(1, 'failover');

@@ -62,7 +62,7 @@ describe('the backups of a Redis group', () => {
     await ts('backup', '--verify');
     await waitFor('two backups', async () => (await listed()).length === 2);
     expect(await listed()).not.to.include(first);
-    await ts('config', 'unset', 'backup');
+    await ts('config', 'unset', 'backup', '--yes');
   });
 
   it('are refused if they are damaged, truncated or of another group @long', async () => {

@@ -71,7 +71,7 @@ describe('the main process of a container', function () {
 
   it('copies the members to the file', async () => {
     await logs(1, /now lists 127\.0\.5\.1:26379, 127\.0\.5\.2:26379/);
-    expect(read(1, 'quorate.yaml')).to.include('peers: [127.0.5.1, 127.0.5.2]');
+    expect(read(1, 'members.yaml')).to.include('peers: [127.0.5.1, 127.0.5.2]');
   });
 
   it('accepts a used token once it has been issued again', async () => {

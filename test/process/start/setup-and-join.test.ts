@@ -21,7 +21,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
   const password = (): string => readFileSync(etc(1, 'redis-password'), 'utf8').trim();
   const redis = (n: number, ...words: string[]) => site.server(n).cli('--no-auth-warning', '-a', password(), ...words);
   const fileOf = (n: number) =>
-    parse(readFileSync(etc(n, 'quorate.yaml'), 'utf8')) as {
+    parse(readFileSync(etc(n, 'members.yaml'), 'utf8')) as {
       monitor: { peers: string[] };
       groups: { servers: string[] }[];
     };
@@ -187,13 +187,21 @@ describe('a cluster that is made with ts setup and ts join', () => {
     const hosts = [1, 2, 3].map((n) => site.address(n));
     for (const n of [1, 2, 3]) {
       await pull(n);
+      expect(readFileSync(etc(n, 'quorate.yaml'), 'utf8')).not.to.match(/peers:|servers:/);
       expect([fileOf(n).monitor.peers, fileOf(n).groups[0]?.servers.toSorted()]).to.deep.equal([hosts, hosts]);
     }
     await waitFor(
       'a status without a notice',
-      async () => !(await ts('status', ...config(2))).stdout.includes('quorate.yaml'),
+      async () => !(await ts('status', ...config(2))).stdout.includes('.yaml'),
     );
     expect((await ts('check', 'config', etc(2, 'quorate.yaml'))).stdout).to.match(/^\S+ is valid: [^\n]*\n$/);
+  });
+
+  it("undoes no command with a host's file, and reports nothing about it", async () => {
+    await ts('config', 'set', 'down_after', '4s', ...config(1));
+    const { stdout, stderr } = await ts('config', 'apply', etc(2, 'quorate.yaml'), ...config(2));
+    expect(stdout + stderr).to.match(/^Nothing to change/);
+    expect((await ts('status', ...config(3))).stdout).not.to.include('.yaml');
   });
 
   it('refuses a join to the host itself @long', async () => {
@@ -213,9 +221,9 @@ describe('a cluster that is made with ts setup and ts join', () => {
   });
 
   it('lists a new host in a file only on the word of root, and drops a removed one @long', async () => {
-    const original = readFileSync(etc(4, 'quorate.yaml'), 'utf8');
+    const original = readFileSync(etc(4, 'members.yaml'), 'utf8');
     const present = async (text: string, printed: string): Promise<void> => {
-      writeFileSync(etc(4, 'quorate.yaml'), text);
+      writeFileSync(etc(4, 'members.yaml'), text);
       site.monitor(4).kill('SIGHUP');
       await waitFor(printed, async () =>
         (await ts('config', 'pull', '--dry-run', ...config(1))).stdout.includes(printed),

@@ -100,15 +100,16 @@ describe('a takeover from Sentinels with users, scripts, a renamed command and m
     for (const n of HOSTS) {
       const file = site.etc(n, 'quorate.yaml');
       await waitFor('the flag', () => existsSync(join(site.dataDir(n), 'members-changed')));
-      expect(readFileSync(file, 'utf8')).to.include('takeover_from');
+      const texts = () => [file, site.etc(n, 'members.yaml')].map((each) => readFileSync(each, 'utf8')).join();
+      expect(texts()).to.include('takeover_from');
       await ts('config', 'pull', '--config', file);
       site.monitor(n).kill('SIGHUP');
-      expect(readFileSync(file, 'utf8')).not.to.match(/takeover_from|for-servers|for-clients/);
+      expect(texts()).not.to.match(/takeover_from|for-servers|for-clients/);
       expect(readFileSync(join(site.server(n).dir, 'redis.conf'), 'utf8')).to.match(/^include .*redis-managed/m);
     }
     await waitFor('a status without a notice', async () => {
       const { stdout } = await ts('status', '--config', site.etc(2, 'quorate.yaml'));
-      expect(stdout).to.include(GROUP).and.not.include('quorate.yaml');
+      expect(stdout).to.include(GROUP).and.not.include('.yaml');
       return true;
     });
   });

@@ -48,8 +48,10 @@ describe('a cluster whose configuration changes while it runs', () => {
         },
       ],
     });
-    for (const file of [site.host(1).writeFile('shown.yaml', shown), fileOf(3)])
-      expect(await site.run(1, 'config', 'apply', file)).to.equal('Nothing to change: revision 1 stays in force.\n');
+    expect(await site.run(1, 'config', 'apply', fileOf(3))).to.equal('Nothing to change: revision 1 stays in force.\n');
+    const output = site.host(1).writeFile('shown.yaml', shown);
+    const { changes, kept } = JSON.parse(await site.run(1, 'config', 'apply', output, '--dry-run', '--json'));
+    expect([changes, kept]).to.deep.equal([[], []]);
   });
 
   it('applies each setting on all hosts before the command returns, without a failed write', async () => {
@@ -69,7 +71,10 @@ describe('a cluster whose configuration changes while it runs', () => {
     expect(await site.run(1, 'config', 'history')).to.match(
       /^Revision 2 .*: a test\n {2}~ groups\.telemetry\.down_after: 5s -> 4s$/m,
     );
-    expect(await site.run(3, 'config', 'rollback', '1')).to.include('- groups.telemetry.replica_timeout: 7s');
+    const asked = await site.ts(3, 'config', 'rollback', '1');
+    expect([asked.code, await downAfterOn(2)]).to.deep.equal([1, '4000']);
+    expect(asked.stderr).to.include('(replica_timeout) [E_UNCONFIRMED]').and.include('--yes');
+    expect(await site.run(3, 'config', 'rollback', '1', '--yes')).to.include('- groups.telemetry.replica_timeout: 7s');
     expect(await downAfterOn(2)).to.equal('5000');
     expect(await site.run(3, 'config', 'rollback', '1')).to.include('Nothing to change');
   });
@@ -93,7 +98,7 @@ describe('a cluster whose configuration changes while it runs', () => {
 
   it('keeps both of two settings that are changed at the same time', async () => {
     await Promise.all([
-      site.run(1, 'config', 'set', 'max_lag', '2MB'),
+      site.run(1, 'config', 'set', 'max_lag', '2MB', '--yes'),
       site.run(2, 'config', 'set', 'parallel_syncs', '2'),
     ]);
     expect(await site.run(3, 'config', 'show'))
@@ -119,22 +124,29 @@ describe('a cluster whose configuration changes while it runs', () => {
     expect(stdout).to.match(/^~ groups\.telemetry\.max_lag: 2MB -> 3MB\nRevision/);
   });
 
-  it('shows a file that differs, with a command that applies it', async () => {
+  it('shows an edit of a file, with a command that applies the edit and undoes no command', async () => {
+    expect(await site.run(3, 'status')).not.to.include('quorate.yaml');
     const original = readFileSync(fileOf(2), 'utf8');
-    site.host(2).writeFile('quorate.yaml', original.replace('down_after: 5s', 'down_after: 6s'));
+    site.host(2).writeFile('quorate.yaml', original.replace('down_after: 5s', 'down_after: 6s\n    reboot_after: 2m'));
     await site.waitForStatus(
       3,
-      `On m2, ${fileOf(2)} differs from the cluster configuration in groups.telemetry.down_after`,
+      `On m2, ${fileOf(2)} differs from the cluster configuration in groups.telemetry.reboot_after.`,
     );
     const { code, stdout } = await site.ts(3, 'status');
-    expect([code, await downAfterOn(2)]).to.deep.equal([1, '5000']);
-    await site.run(2, ...(/run: ts (config apply \S+)/.exec(stdout)?.[1]?.split(' ') ?? []));
+    expect(code).to.equal(1);
+    const applied = await site.ts(2, ...(/run: ts (config apply \S+)/.exec(stdout)?.[1]?.split(' ') ?? []));
+    expect(applied.stdout).to.match(/^\+ groups\.telemetry\.reboot_after: 2m\nRevision/);
+    expect([await downAfterOn(1), await site.run(1, 'config', 'show')].join()).to.match(/^5000,.*max_lag: 3MB/s);
+    await site.run(2, ...(/run: ts (.*)/.exec(applied.stderr)?.[1]?.split(' ') ?? []));
     expect(await downAfterOn(1)).to.equal('6000');
-    // The command has waited for the reports to reach host 2, not host 3.
-    const outdated = `On m1, ${fileOf(1)} has the settings of revision`;
-    await site.waitFor('the status', async () => (await site.run(3, 'status')).includes(outdated));
+    await site.waitFor(
+      'a status without files',
+      async () => !(await site.ts(3, 'status')).stdout.includes('quorate.yaml'),
+    );
     site.host(2).writeFile('quorate.yaml', original);
-    await site.run(2, 'config', 'apply', fileOf(2));
+    expect(await site.run(2, 'config', 'apply', fileOf(2))).to.match(
+      /^- groups\.telemetry\.reboot_after: 2m\nRevision/,
+    );
   });
 
   it('refuses a group whose servers it would fence, or that needs keys which the hosts lack', async () => {
@@ -214,7 +226,7 @@ describe('a cluster whose configuration changes while it runs', () => {
     for (const list of [configuration.hosts, ...configuration.groups.map((group) => group['servers'])])
       expect(hostsIn(list)).to.have.members(site.addresses(...left));
     await site.host(old).stop();
-    expect(await site.run(4, 'config', 'set', 'max_lag', '4MB', '--group', 'cache')).to.include(
+    expect(await site.run(4, 'config', 'set', 'max_lag', '4MB', '--group', 'cache', '--yes')).to.include(
       'in force on all 3 hosts',
     );
   });

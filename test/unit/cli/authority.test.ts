@@ -1,8 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { expect } from 'chai';
 import {
-  admit,
-  admittedBy,
   createAuthority,
   createKey,
   isCurrent,
@@ -10,6 +8,7 @@ import {
   isUsable,
   type Authority,
 } from '../../../src/cli/commands/setup/authority.js';
+import { admit, admittedBy } from '../../../src/config/permits.js';
 
 const NOW = Date.parse('2027-01-01T00:00:00Z');
 const DAY = 86_400_000;

@@ -13,7 +13,17 @@ const OPERATORS = { forMs: 1000, untilUnixMs: 1000, reason: 'new disks' };
 function bed(pause: Pause | null = null) {
   const timers = createManualTimers();
   const document = { groups: [{ name: 'cache' }] };
-  const revision: Revision = { number: 4, document, access: DEFAULT_POLICY, level: 1, added: new Map(), history: [] };
+  const revision: Revision = {
+    number: 4,
+    document,
+    access: DEFAULT_POLICY,
+    level: 1,
+    added: new Map(),
+    history: [],
+    origins: { files: [], removed: [] },
+    credentials: [],
+    permits: [],
+  };
   const now = { revision, pause, hasQuorum: true };
   const pauses = new RemovalPauses({
     timers,

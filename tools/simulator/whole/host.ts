@@ -133,6 +133,7 @@ export class SimulatedHost {
       random: () => random.roll(RANDOM_STEPS) / RANDOM_STEPS,
       tcp: sockets.openedBy(owner),
       fs: this.disk.openedBy(owner),
+      hasInterface: () => true,
       engineOf: (name) => modelEngineOf(name, { ...this.#options, owner }),
       openPrograms: () => openPrograms(owner, servers),
       openChannels: (receivers) => {

@@ -49,10 +49,10 @@ const CHANGES: readonly ((random: SeededRandom, site: SimulatedSite) => string)[
   ...Object.entries(SETTINGS).map(
     ([key, values]) =>
       (random: SeededRandom) =>
-        `config set ${key} ${random.pick(values)} --group ${random.pick(['telemetry', 'telemetry', 'cache'])}`,
+        `config set ${key} ${random.pick(values)} --yes --group ${random.pick(['telemetry', 'telemetry', 'cache'])}`,
   ),
-  (random) => `config unset ${random.pick(Object.keys(SETTINGS))} --group telemetry`,
-  (random) => `config rollback ${random.between(1, 6)}`,
+  (random) => `config unset ${random.pick(Object.keys(SETTINGS))} --yes --group telemetry`,
+  (random) => `config rollback ${random.between(1, 6)} --yes`,
   (_, site) => `add group cache --servers ${HOSTS.map((n) => site.server(n, CACHE_PORT).id).join(',')}`,
   () => 'remove group cache',
 ];

@@ -4,6 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { ConfigDocument } from '../../../api/config.js';
+import { completed } from '../../../config/cluster/applied-files.js';
+import { requireShared } from '../../../config/cluster/proposal.js';
 import { readConfigFile } from '../../../config/read.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printableLines } from '../../../platform/values/printable.js';
@@ -13,12 +16,11 @@ import { confirm } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { printChange, type Options } from './change.js';
 import { readProposalFile } from './proposal-file.js';
+import { addedRights, bodyOf } from './proposal.js';
 import { configText } from './show.js';
 
-type EditOptions = Options & { readonly yes: boolean | undefined };
-
 /** `resumed` is the text of an earlier edit. The text is deleted only when nothing in it remains to be applied. */
-export async function editInEditor(io: Io, options: EditOptions, resumed: string | undefined): Promise<number> {
+export async function editInEditor(io: Io, options: Options, resumed: string | undefined): Promise<number> {
   if (options.yes !== true && options.dryRun !== true && (io.openTerminal?.() ?? null) === null) {
     throw new AppError('E_USAGE', 'ts config edit needs a terminal to ask for confirmation', {
       hint: 'In a script, use ts config set KEY VALUE or ts config apply FILE, or add --yes.',
@@ -31,7 +33,7 @@ export async function editInEditor(io: Io, options: EditOptions, resumed: string
   writeFileSync(file, text);
   const kept = `Your text is in ${file}. To continue with it, run: ts config edit ${file}`;
   try {
-    if (await editAndApply(io, options, { file, base: current.revision })) rmSync(dirname(file), { recursive: true });
+    if (await editAndApply(io, options, { file, base: current })) rmSync(dirname(file), { recursive: true });
     else io.stderr.write(`Nothing was changed. ${kept}\n`);
     return EXIT.ok;
   } catch (error) {
@@ -43,13 +45,24 @@ export async function editInEditor(io: Io, options: EditOptions, resumed: string
 interface Draft {
   readonly file: string;
   /** The revision that the text is based on. */
-  readonly base: number;
+  readonly base: ConfigDocument;
 }
 
 /** Returns false if the text has changes that were not applied. */
-async function editAndApply(io: Io, options: EditOptions, { file, base }: Draft): Promise<boolean> {
-  const submit = (dryRun: boolean) =>
-    withMonitor(io, options, (client) => requestConfig(client, base, readProposalFile(file), { ...options, dryRun }));
+async function editAndApply(io: Io, options: Options, { file, base }: Draft): Promise<boolean> {
+  // The operator sees the consequences with the changes, and confirms them together.
+  const submit = (dryRun: boolean) => {
+    const configuration = readProposalFile(file);
+    requireShared(completed(configuration, base.configuration));
+    const proposal = { configuration, rights: addedRights(configuration, configuration, base.configuration) };
+    return withMonitor(io, options, async (client) => {
+      const body = await bodyOf(io, { ...options, dryRun }, proposal, {
+        monitor: client.monitor,
+        publicKey: base.public_key,
+      });
+      return requestConfig(client, base.revision, body, { ...options, yes: true, dryRun });
+    });
+  };
   for (;;) {
     runEditor(io, file);
     try {

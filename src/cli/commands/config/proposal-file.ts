@@ -1,12 +1,11 @@
 // Reads a file that describes the cluster configuration: a whole quorate.yaml, or the output of `ts config show`.
 
 import { readFileSync } from 'node:fs';
-import { sharedPartOf } from '../../../config/cluster/document.js';
-import { isMapping, mappingAt, type Mapping } from '../../../config/file/path.js';
+import { sharedPartOf } from '../../../config/file/document.js';
+import { isMapping, type Mapping } from '../../../config/file/path.js';
 import { describeIssue, fromSchema } from '../../../config/file/problem.js';
 import { configSchema } from '../../../config/file/schema.js';
 import { parseSource, type Problem, type Source } from '../../../config/file/source.js';
-import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
 
 /**
@@ -18,7 +17,9 @@ export function readProposalFile(file: string): Mapping {
   refuse(file, source.problems);
   const { data } = source;
   if (!isMapping(data)) throw new AppError('E_CONFIG', `${file} is empty or not a mapping`, { hint: UNCHANGED });
-  return 'monitor' in data ? { ...hostsIn(file, source), ...sharedPartOf(data) } : data;
+  if (!('monitor' in data)) return data;
+  requireKnownKeys(file, source);
+  return { ...sharedPartOf(data) };
 }
 
 const UNCHANGED = 'Nothing was changed.';
@@ -31,23 +32,14 @@ function readText(file: string): string {
   }
 }
 
-/** Also validates the file, because a misspelled key would otherwise pass for one of the host's own. */
-function hostsIn(file: string, source: Source): { readonly hosts?: readonly string[] } {
-  const given = mappingAt(source.data, ['monitor']);
-  // A file that all hosts share has no address, and lists every host among the peers.
-  const hasAddress = given['address'] !== undefined;
-  const { data, error } = configSchema.safeParse({
-    ...mappingAt(source.data, []),
-    monitor: { address: '127.0.0.1', ...given },
-  });
+/** A misspelled key would otherwise pass for one of the host's own. The monitors validate the values. */
+function requireKnownKeys(file: string, source: Source): void {
+  const issues = configSchema.safeParse(source.data).error?.issues ?? [];
+  const unknown = issues.filter(({ code }) => code === 'unrecognized_keys');
   refuse(
     file,
-    (error?.issues ?? []).flatMap((issue) => fromSchema(issue, source)).map((issue) => describeIssue(issue, source)),
+    unknown.flatMap((issue) => fromSchema(issue, source)).map((issue) => describeIssue(issue, source)),
   );
-  if (data === undefined || data.monitor.peers.length === 0) return {};
-  const { address, peers, resp_port: usualPort } = data.monitor;
-  const all = [...(hasAddress ? [{ host: address, port: null }] : []), ...peers];
-  return { hosts: [...new Set(all.map(({ host, port }) => joinAddress(host, port ?? usualPort)))] };
 }
 
 function refuse(file: string, problems: readonly Problem[]): void {

@@ -3,7 +3,7 @@
 import { Document, isScalar, visit } from 'yaml';
 import type { ConfigDocument } from '../../../api/config.js';
 import { differenceText } from '../../../config/cluster/changes.js';
-import type { ClusterDocument } from '../../../config/cluster/document.js';
+import type { ClusterDocument } from '../../../config/file/document.js';
 import { earlierDocuments } from '../../../config/cluster/revision.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printable, printableLines } from '../../../platform/values/printable.js';

@@ -1,7 +1,7 @@
 // Finds backups, by asking every host for those that it can reach.
 
 import { backupsDocumentSchema, type BackupDocument, type BackupsDocument } from '../../../api/backups.js';
-import { sharedPartOf, type ClusterDocument } from '../../../config/cluster/document.js';
+import { sharedPartOf, type ClusterDocument } from '../../../config/file/document.js';
 import { AppError, errorCode, errorMessage } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { printable } from '../../../platform/values/printable.js';

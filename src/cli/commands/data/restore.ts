@@ -4,7 +4,7 @@ import { serverId, type Restore } from '../../../../sentinel/index.js';
 import type { GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { differenceText, withValue } from '../../../config/cluster/changes.js';
-import { groupsIn } from '../../../config/cluster/document.js';
+import { groupsIn } from '../../../config/file/document.js';
 import { valueAt } from '../../../config/file/path.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorCode, errorMessage } from '../../../platform/errors.js';
@@ -290,16 +290,17 @@ async function settingsOf(operation: Operation, backup: FoundBackup) {
   const entryIn = (document: unknown) => groupsIn(document).find(({ name }) => name === options.group);
   const stored = entryIn(await storedConfiguration(operation, backup));
   if (stored === undefined) throw new AppError('E_NO_BACKUP', `backup ${backup.id} belongs to another group`);
-  const edit: ConfigEdit = ({ configuration }) =>
-    PLACED_KEYS.map((key) => key.split('.')).reduce(
+  const edit: ConfigEdit = ({ configuration }) => ({
+    configuration: PLACED_KEYS.map((key) => key.split('.')).reduce(
       (document, keys) =>
         withValue(document, ['groups', options.group, ...keys], valueAt(entryIn(configuration), keys)),
       withValue(configuration, ['groups', options.group], stored),
-    );
-  // While the replicas are being rebuilt, every change looks risky.
+    ),
+  });
+  // While the replicas are being rebuilt, every change looks risky. The operator confirms them with the plan.
   const send = (dryRun: boolean) =>
     withMonitor(io, options, (client) =>
-      editConfig(client, edit, { dryRun, force: true, reason: `restored from ${backup.id}` }),
+      editConfig(client, edit, { dryRun, force: true, yes: true, reason: `restored from ${backup.id}` }),
     );
   const { changes, warnings } = await send(true);
   return {

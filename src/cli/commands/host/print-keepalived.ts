@@ -8,7 +8,7 @@ import {
 } from '../../../host/virtual-address/keepalived/keepalived-files.js';
 import { findKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
-import { serversIn } from '../../../config/cluster/effective.js';
+import { serversIn } from '../../../config/file/document.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT } from '../../../platform/errors.js';

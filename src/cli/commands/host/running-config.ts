@@ -4,7 +4,8 @@ import { hostname } from 'node:os';
 import { monitorId } from '../../../../sentinel/index.js';
 import type { ConfigDocument } from '../../../api/config.js';
 import { isWatched } from '../../../config/checks/watched-checks.js';
-import { sharedPartOf } from '../../../config/cluster/document.js';
+import { sharedPartOf } from '../../../config/file/document.js';
+import { readStoredRevision } from '../../../config/cluster/drift.js';
 import { effectiveConfig } from '../../../config/cluster/effective.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { readHostFile } from '../../../config/read.js';
@@ -22,6 +23,7 @@ export async function readRunningConfig(io: Io, options: CommonOptions): Promise
   if (running === null) return readLocalConfig(io, options);
   const { config, unusable } = effectiveConfig(file, {
     document: sharedPartOf(running),
+    credentials: readStoredRevision(file.config)?.credentials ?? [],
     hosts: running.hosts.map(monitorId),
     formed: running.groups.filter((group) => !isWatched(group, [])).map(({ name }) => name),
   });

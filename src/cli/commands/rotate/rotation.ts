@@ -5,6 +5,7 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import { seal } from '../../../platform/seal.js';
 import { whyNotRotatable } from '../../../platform/secrets.js';
 import { finishAdvice } from '../../../texts/rotation-text.js';
+import { fetchConfig } from '../../client/cluster-config.js';
 import { resolveGroup } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import { findOperator, withMonitor, type ChangeOptions } from '../../client/session.js';
@@ -67,7 +68,7 @@ function request(io: Io, options: ChangeOptions, body: object, value: string | n
     const post = (more: object) =>
       client.change('POST', '/api/v1/rotate', { body: { ...body, ...more }, read: rotationDocumentSchema });
     if (value === null) return post({});
-    const { public_key: publicKey } = await post({ dry_run: true });
+    const { public_key: publicKey } = await fetchConfig(client);
     return post({ sealed: seal(value, publicKey, (await findOperator(io, options)).secrets) });
   }).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'E_TIMEOUT') throw cause;

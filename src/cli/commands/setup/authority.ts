@@ -1,5 +1,5 @@
 // The cluster's certificate authority. Only root can read its key, so its signature is root's word: on the certificate
-// of a monitor, and on the admission of a host.
+// of a monitor, and on what src/config/permits.ts defines.
 
 import 'reflect-metadata';
 import {
@@ -7,8 +7,6 @@ import {
   createPublicKey,
   generateKeyPairSync,
   randomBytes,
-  sign,
-  verify,
   webcrypto,
   X509Certificate,
   type KeyObject,
@@ -141,24 +139,6 @@ async function signCertificate(fields: Fields, subjectKey: string, issuerKey: st
 
 function signingKeyOf(key: KeyObject): Promise<webcrypto.CryptoKey> {
   return webcrypto.subtle.importKey('pkcs8', key.export({ type: 'pkcs8', format: 'der' }), CURVE, false, ['sign']);
-}
-
-/** The value of `monitor.admission`: the IDs of a monitor and its servers, and their signature. */
-export function admit({ key }: Authority, members: readonly string[]): string {
-  const listed = members.join(',');
-  return `${listed} ${sign('sha256', admissionBytes(listed), key).toString('base64url')}`;
-}
-
-/** The IDs in an admission; none unless this authority has signed it. */
-export function admittedBy({ cert }: Authority, admission: string): readonly string[] {
-  const [listed = '', signature = ''] = admission.split(' ');
-  const { publicKey } = new X509Certificate(cert);
-  const isSigned = verify('sha256', admissionBytes(listed), publicKey, Buffer.from(signature, 'base64url'));
-  return isSigned ? listed.split(',') : [];
-}
-
-function admissionBytes(listed: string): Buffer {
-  return Buffer.from(`quorate admission ${listed}`);
 }
 
 /** Only signing needs this large library. It has a global registry, so a process must load it in only one way. */

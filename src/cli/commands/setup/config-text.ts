@@ -1,14 +1,19 @@
 // Edits the text of a quorate.yaml, and keeps its comments.
 
-import { isSeq, parseDocument, type Document } from 'yaml';
+import { isMap, isSeq, parseDocument, type Document } from 'yaml';
 import type { MembersDocument } from '../../../api/join.js';
+import { valueDifferences } from '../../../config/cluster/changes.js';
+import { groupsIn, splitEntry } from '../../../config/file/document.js';
 import type { MonitorConfig } from '../../../config/config.js';
-import type { Path } from '../../../config/file/path.js';
+import { MEMBER_KEYS, MEMBERS_FILE_KEY, membersText } from '../../../config/file/members-file.js';
+import { mappingAt, valueAt, type Path } from '../../../config/file/path.js';
+import type { HostFile } from '../../../config/load.js';
+import { readWhole } from '../../../config/read.js';
 import { engineOf, type EngineName } from '../../../engines/registry.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 
 export const TEMPLATE = `# The settings of this host. Change those that all hosts share with: ts config edit
-# Quorate keeps peers and servers up to date. See docs/reference/configuration.md for all keys.
+# See docs/reference/configuration.md for all keys.
 monitor:
   address:
 groups:
@@ -19,6 +24,38 @@ export class ConfigText {
 
   constructor(text: string) {
     this.#document = parseDocument(text);
+  }
+
+  /** The text of this file, with the keys of its members file in place of the reference to it. */
+  static of({ path, written, data }: HostFile): ConfigText {
+    const text = new ConfigText(readWhole(path).text);
+    const parents = [['monitor'], ...groupsIn(data).map((_, index) => ['groups', index])];
+    for (const parent of parents)
+      for (const { path: keys, after } of valueDifferences(valueAt(written, parent), valueAt(data, parent)))
+        text.set([...parent, ...keys], after);
+    return text.set(MEMBERS_FILE_KEY, undefined);
+  }
+
+  /** Moves the members and the shared settings out of the text, which then refers to `path`. Returns the text for that file. */
+  extractMembers(path: string): string {
+    const data: unknown = this.#document.toJS();
+    const ofMonitor = Object.entries(mappingAt(data, ['monitor'])).filter(([key]) => MEMBER_KEYS.includes(key));
+    for (const [key] of ofMonitor) this.set(['monitor', key], undefined);
+    const groups = groupsIn(data).map((entry, index) => {
+      const { shared } = splitEntry('groups', entry);
+      for (const { path: keys } of valueDifferences({}, shared)) this.#removeSetting(index, keys);
+      return shared;
+    });
+    this.set(MEMBERS_FILE_KEY, path);
+    return membersText({ monitor: Object.fromEntries(ofMonitor), groups });
+  }
+
+  /** The keys that say what a group is stay, because the meaning of its own settings depends on them. */
+  #removeSetting(index: number, keys: readonly string[]): void {
+    if (['name', 'engine', 'watch_only'].includes(keys.join('.'))) return;
+    this.set(['groups', index, ...keys], undefined);
+    const parent = this.#document.getIn(['groups', index, ...keys.slice(0, -1)]);
+    if (keys.length > 1 && isMap(parent) && parent.items.length === 0) this.#removeSetting(index, keys.slice(0, -1));
   }
 
   /** Undefined removes the key. */
@@ -34,15 +71,20 @@ export class ConfigText {
     return this;
   }
 
-  /** `config` is what the text describes. */
+  /** `config` is what the text describes, or what it is the members file of. */
   setMembers(config: MonitorConfig, { hosts, servers }: Members): this {
+    const indexes = new Map(groupsIn(this.#document.toJS()).map(({ name }, index) => [name, index]));
     this.set(
       ['monitor', 'peers'],
       hosts.map((monitor) => withoutPort(monitor, config.respPort)),
     );
-    for (const [index, { name, engine }] of config.groups.entries()) {
+    for (const { name, engine } of config.groups) {
       const listed = servers[name]?.map((server) => withoutPort(server, engineOf(engine).defaultPort));
-      if (listed !== undefined) this.set(['groups', index, 'servers'], listed);
+      if (listed === undefined) continue;
+      if (!indexes.has(name)) this.set(['groups', indexes.size], { name, engine });
+      const index = indexes.get(name) ?? indexes.size;
+      indexes.set(name, index);
+      this.set(['groups', index, 'servers'], listed);
     }
     return this;
   }

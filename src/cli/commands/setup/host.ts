@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { valueAt } from '../../../config/file/path.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
+import { admit, admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
@@ -22,8 +23,6 @@ import type { Io } from '../../terminal/io.js';
 import { readValueFile } from '../../terminal/value-file.js';
 import { localConfigFile } from '../host/local-config.js';
 import {
-  admit,
-  admittedBy,
   canSign,
   createAuthority,
   createKey,
@@ -52,6 +51,8 @@ export interface LocalServer extends FoundServer {
 
 /** Whether this host creates the cluster, or joins one. */
 type Command = 'setup' | 'join';
+
+export const MEMBERS_NAME = 'members.yaml';
 
 export class Host {
   /** The absolute path of quorate.yaml. */
@@ -112,7 +113,7 @@ export class Host {
     return path;
   }
 
-  /** Plans quorate.yaml, with root's admission of the monitor and the servers that it lists for this host. */
+  /** Plans quorate.yaml and its members file, with root's admission of the monitor and the servers that it lists for this host. */
   planConfig(text: ConfigText, authority: Authority): HostFile {
     const { config, data } = this.load(text.toString());
     for (const [index, { hasWatchdog }] of config.groups.entries())
@@ -123,6 +124,7 @@ export class Host {
     const before = valueAt(this.own?.data, ['monitor', 'admission']);
     const isKept = typeof before === 'string' && admittedBy(authority, before).join() === members.join();
     text.set(['monitor', 'admission'], isKept ? before : admit(authority, members));
+    this.plan(MEMBERS_NAME, text.extractMembers(this.path(MEMBERS_NAME)), 'all');
     this.plan(this.file, text.toString(), hasSecrets(data) ? 'monitor' : 'all');
     return (this.#plannedFile = this.load(text.toString()));
   }

@@ -13,12 +13,14 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import { duration } from '../../../platform/values/quantity.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { entryOf, valuesInForce } from '../../../store/keyring.js';
+import { fetchConfig } from '../../client/cluster-config.js';
 import { withMonitor, type ChangeOptions, type CommonOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
 import { clusterIdOf } from './authority.js';
-import { localPortOf, readAuthority, setupOf } from './host.js';
+import { ConfigText } from './config-text.js';
+import { localPortOf, MEMBERS_NAME, readAuthority, setupOf } from './host.js';
 import { createToken, lockContent, readChosenToken, type Content, type Token } from './token.js';
 
 export interface InviteOptions {
@@ -38,7 +40,7 @@ export async function invite(io: Io, options: ChangeOptions & InviteOptions): Pr
   const terms = readTerms(options, 1);
   const file = readHostFile(localConfigFile(io, options), { hostName: hostname() });
   if (options.dryRun === true) {
-    await contentOf(file);
+    await contentOf(io, file);
     io.stdout.write(
       renderDone(`Would issue a token for ${terms.hosts} of the hosts to come, valid for ${terms.expires}.`, options),
     );
@@ -67,7 +69,7 @@ export function localMonitorOf({ path, config }: HostFile): CommonOptions {
 
 /** `text` tells the operator what to run. */
 export async function issue(io: Io, file: HostFile, { hosts, expires, chosen }: Terms) {
-  const content = await contentOf(file);
+  const content = await contentOf(io, file);
   const token = chosen ?? createToken(clusterIdOf(content.authority));
   const body = { key: token.key, content: lockContent(token, content), hosts, expires };
   await withMonitor(io, localMonitorOf(file), (client) =>
@@ -81,7 +83,7 @@ export async function issue(io: Io, file: HostFile, { hosts, expires, chosen }: 
   return { address, token: token.text, command, text };
 }
 
-async function contentOf(file: HostFile): Promise<Content> {
+async function contentOf(io: Io, file: HostFile): Promise<Content> {
   const authority = readAuthority(file);
   const { groups, address } = file.config;
   const local = groups.filter((group) => !group.isWatched && localPortOf(group, address) !== null);
@@ -89,15 +91,34 @@ async function contentOf(file: HostFile): Promise<Content> {
     async (group) => [group.name, (await setupOf(group.engine))?.describe?.(group)] as const,
   );
   return {
-    config: readWhole(file.path).text,
+    config: (await withWatchdogs(io, file)).toString(),
     authority,
     files: sharedFilesOf(file),
     descriptions: Object.fromEntries(await Promise.all(descriptions)),
   };
 }
 
+/** A host builds its watchdogs when it starts, before it has the cluster configuration. */
+async function withWatchdogs(io: Io, file: HostFile): Promise<ConfigText> {
+  const { configuration } = await withMonitor(io, localMonitorOf(file), fetchConfig);
+  const text = ConfigText.of(file);
+  for (const [index, { name }] of file.config.groups.entries()) {
+    const running = configuration.groups.find((group) => group.name === name);
+    if (running !== undefined) text.set(['groups', index, 'watchdog'], running['watchdog']);
+  }
+  return text;
+}
+
 /** The names of the files that each host has for itself. */
-const RESERVED_NAMES = ['ca.key', 'ca.pem', 'monitor.key', 'monitor.pem', 'quorate.yaml', 'redis-managed.conf'];
+const RESERVED_NAMES = [
+  'ca.key',
+  'ca.pem',
+  'monitor.key',
+  'monitor.pem',
+  'quorate.yaml',
+  'redis-managed.conf',
+  MEMBERS_NAME,
+];
 
 /** With the credentials in force, which a rotation may not have saved yet. Certificates and their keys are not shared. */
 function sharedFilesOf(file: HostFile): Content['files'] {

@@ -7,13 +7,14 @@ import { parse } from 'yaml';
 import type { MonitorConfig } from '../../../config/config.js';
 import { referencedKeys } from '../../../config/file/referenced-files.js';
 import type { HostFile } from '../../../config/load.js';
+import { admittedBy } from '../../../config/permits.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { localAddressTowards } from '../../../platform/endpoint/own-address.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
 import { AppError } from '../../../platform/errors.js';
-import { admittedBy, clusterIdOf } from './authority.js';
+import { clusterIdOf } from './authority.js';
 import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, trustedMembers, type Members } from './config-text.js';
 import { localPortOf, readAuthority, type Host, type HostOptions, type LocalServer } from './host.js';
@@ -102,7 +103,7 @@ async function guessAddress(other: string): Promise<string> {
 
 /** The inviting host's file with this host's identity. A file that an earlier run has written is used instead. */
 async function planFiles(host: Host, options: JoinOptions, content: Content, address: string): Promise<ConfigText> {
-  const text = new ConfigText(host.own === null ? content.config : (host.read(host.file) ?? ''));
+  const text = host.own === null ? new ConfigText(content.config) : ConfigText.of(host.own);
   text.setAll(['monitor', 'tls'], await host.planCertificates(content.authority, address));
   for (const { keys, name, text: shared } of content.files) {
     const path = host.plan(name, shared, 'monitor');

@@ -6,10 +6,11 @@ import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { HTTP_PORT, isHostName, RESP_PORT } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import { printable } from '../../../platform/values/printable.js';
+import { printable, printableLines } from '../../../platform/values/printable.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { plainName } from '../../../platform/values/word.js';
 import type { Io } from '../../terminal/io.js';
+import { claimAddress, listedAddress } from '../config/address.js';
 import type { Authority } from './authority.js';
 import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, serverText, TEMPLATE } from './config-text.js';
@@ -26,7 +27,8 @@ import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.j
 import { chooseAddress, requireFree } from './network.js';
 import { Progress } from './progress.js';
 
-type SetupOptions = HostOptions & InviteOptions & { readonly engine: string | undefined };
+type SetupOptions = HostOptions &
+  InviteOptions & { readonly engine: string | undefined; readonly virtualAddress: string | undefined };
 
 export async function setUp(io: Io, options: SetupOptions): Promise<number> {
   const terms = readTerms(options, 2);
@@ -42,12 +44,17 @@ export async function setUp(io: Io, options: SetupOptions): Promise<number> {
     progress.say(`Check: the certificate of ${name} is not valid for ${address}, so tls.verify is off`);
   for (const check of borrowed.checks()) progress.say(printable(check));
   const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ');
-  const plan = host.prepare(groups);
+  const virtual = options.virtualAddress === undefined ? null : planAddress(options.virtualAddress, groups, address);
+  const plan = host.prepare([...groups, ...(virtual === null ? [] : [virtual])]);
   if (!(await progress.apply(`To create a cluster at ${address}, with ${found}, this will:`, plan)))
     return progress.finish('Nothing was changed.');
   const local = localMonitorOf(file);
   await progress.startMonitor(local, groups[0]?.name ?? '');
   for (const { name } of groups) await progress.awaitServer(local, { group: name, address });
+  if (virtual !== null) {
+    const change = { ...local, group: virtual.group, reason: 'ts setup' };
+    progress.say(printableLines((await claimAddress(io, change, virtual.listed)).outcome));
+  }
   const { text, ...issued } = await issue(io, file, terms);
   const passwords = groups.flatMap(({ server, passwordFile }) =>
     server.engine === 'redis' && passwordFile !== null ? `The password of ${server.title} is in ${passwordFile}.` : [],
@@ -56,6 +63,20 @@ export async function setUp(io: Io, options: SetupOptions): Promise<number> {
     ['\nThe cluster is running. It needs three hosts to fail over.', ...passwords, text].join('\n'),
     issued,
   );
+}
+
+/** @throws AppError E_USAGE */
+function planAddress(text: string, [only, second]: readonly PlannedGroup[], own: string) {
+  const hint = 'Nothing was changed. Omit --virtual-address, and afterwards run: ts add address ADDRESS';
+  if (only === undefined || second !== undefined)
+    throw new AppError('E_USAGE', 'a virtual address belongs to one group, but this host has several servers', {
+      hint,
+    });
+  const listed = listedAddress(text, undefined, hint);
+  if (listed.address.startsWith(`${own}/`))
+    throw new AppError('E_USAGE', `${own} is the address of this host`, { hint: 'Choose one that no machine has.' });
+  const later = [`add the virtual address ${listed.address} on ${listed.interface}, which follows the master`];
+  return { group: only.name, listed, steps: [], later };
 }
 
 interface NewCluster {

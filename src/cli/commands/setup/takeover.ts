@@ -27,12 +27,18 @@ import {
 } from './sentinel-files.js';
 import { stopStep } from './sentinel-unit.js';
 
-type TakeoverOptions = SentinelOptions & InviteOptions & { readonly engine: string | undefined };
+type TakeoverOptions = SentinelOptions &
+  InviteOptions &
+  Readonly<Record<'engine' | 'virtualAddress', string | undefined>>;
 
 export async function takeOver(io: Io, options: TakeoverOptions): Promise<number> {
   if ([options.group, options.engine, options.serverConfig, options.passwordFile].some((each) => each !== undefined)) {
     const hint = 'Omit --group, --engine, --server-config and --password-file.';
     throw new AppError('E_USAGE', '--from takes the groups, servers and passwords from its file', { hint });
+  }
+  if (options.virtualAddress !== undefined) {
+    const hint = 'When all Sentinels have been replaced, run: ts add address ADDRESS';
+    throw new AppError('E_USAGE', '--virtual-address cannot be used with --from', { hint });
   }
   const host = new Host(io, options, 'setup');
   const progress = new Progress(io, options, host.file);

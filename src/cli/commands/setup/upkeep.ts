@@ -3,8 +3,10 @@
 import { hostname } from 'node:os';
 import { X509Certificate } from 'node:crypto';
 import { membersDocumentSchema } from '../../../api/join.js';
+import { membersFileOf } from '../../../config/file/members-file.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { dirname, resolve } from 'node:path';
+import { admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import { isTakeoverOver, TAKEOVER_KEY } from '../../../config/takeover.js';
 import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
@@ -14,7 +16,7 @@ import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
-import { admittedBy, isCurrent, isIssuedBy, issueCertificate } from './authority.js';
+import { isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
 import { isService, readAuthority, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
@@ -22,7 +24,7 @@ import { systemctl } from './progress.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
-  const { path, config } = file;
+  const [{ config }, path] = [file, membersFileOf(file) ?? file.path];
   const authority = readAuthority(file);
   const reported = await withMonitor(io, localMonitorOf(file), (client) =>
     client.get('/api/v1/members', membersDocumentSchema),
@@ -42,9 +44,10 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
     return report(io, options, [`Nothing to change in ${path}.`, ...lines]);
   const edited = new ConfigText(readWhole(path).text).setMembers(config, members);
   const text = (isOver ? edited.set(TAKEOVER_KEY, undefined) : edited).toString();
-  loadHostFile(text, path, {
+  const read = (named: string) => (named === path ? { text, isWorldAccessible: false } : readWhole(named));
+  loadHostFile(read(file.path).text, file.path, {
     hostName: hostname(),
-    readReferencedFile: (named) => readWhole(resolve(dirname(path), named)),
+    readReferencedFile: (named) => read(resolve(dirname(file.path), named)),
   });
   if (options.dryRun === true)
     return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);

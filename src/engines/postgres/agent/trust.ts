@@ -39,7 +39,7 @@ export function unlistedConcern(reported: GroupNote, local: ServerId, listed: Li
 const MAX_NAMED = 5;
 
 function remedy(local: ServerId): string {
-  return `As root on ${hostIn(local)}, run ts config pull, or add it to quorate.yaml (peers, and servers unless it is an arbiter)`;
+  return `As root on ${hostIn(local)}, run ts config pull, or add it to members.yaml or quorate.yaml (peers, and servers unless it is an arbiter)`;
 }
 
 function hostIn(member: string): string {

@@ -77,6 +77,34 @@ export function unsafeParameter(parameters: ParameterValues, acknowledgements: n
   return isUnconfirmed ? `synchronous_commit is ${commit}` : null;
 }
 
+interface SharedSettings {
+  readonly acknowledgements?: number;
+  readonly parameters?: ParameterValues | undefined;
+  readonly pg_hba?: readonly string[] | undefined;
+}
+
+/** What a change weakens or discards, one sentence each. A parameter that is not shared may have any value on a host. */
+export function sharedLosses(before: SharedSettings, after: SharedSettings): readonly string[] {
+  const changed = (name: string, isWeaker: (to: string, from: string) => boolean): boolean => {
+    const [from = '', to = ''] = [before, after].map(({ parameters }) => parameters?.[name]?.toLowerCase());
+    return from !== to && isWeaker(to, from);
+  };
+  const commitLevel = (value: string) => (OFF.test(value) ? 0 : ['local', 'remote_write'].indexOf(value) + 1 || 3);
+  const rules = (before.pg_hba ?? []).filter((rule) => after.pg_hba?.includes(rule) !== true);
+  return [
+    unsafeParameter(after.parameters ?? {}, after.acknowledgements ?? 0) === null &&
+      changed('synchronous_commit', (to, from) => commitLevel(to) < commitLevel(from)) &&
+      'a commit would be acknowledged earlier, so a crash or a failover could lose more (synchronous_commit)',
+    changed('wal_level', (to, from) => from === 'logical' || (to !== 'logical' && from === '')) &&
+      'a server with a logical replication slot could not start until that slot is dropped (wal_level)',
+    changed('max_slot_wal_keep_size', (to) => to !== '' && to !== '-1') &&
+      'a replication slot that lags beyond the new limit would be invalidated (max_slot_wal_keep_size)',
+    changed('archive_mode', (to) => to === '' || OFF.test(to)) &&
+      'WAL might no longer be archived, which ends point-in-time recovery (archive_mode)',
+    ...rules.map((rule) => `the rule "${rule}" would no longer apply, which may lock clients out`),
+  ].filter((loss) => loss !== false);
+}
+
 const NAMES = String.raw`\+?[\w$.-]+(?:,\+?[\w$.-]+)*`;
 const RULE = new RegExp(
   String.raw`^(host|hostssl|hostnossl) ${NAMES} ${NAMES} (\S+) (?:scram-sha-256|md5|reject|(cert|(?:scram-sha-256|md5) clientcert=verify-(?:ca|full)))$`,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
-import { sharedPartOf } from '../../../../src/config/cluster/document.js';
+import { sharedPartOf } from '../../../../src/config/file/document.js';
 import { documentProblems, effectiveConfig } from '../../../../src/config/cluster/effective.js';
 import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../../kit/monitor/sample-host-file.js';
 

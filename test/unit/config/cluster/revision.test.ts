@@ -25,15 +25,15 @@ describe('the encoding of a revision', () => {
   const empty = revisionOfFile({});
 
   it('holds 3,000 groups in a small text, and drops the history that does not fit', () => {
-    const first = nextRevision(empty, documentOf(3000), AUTHOR);
-    const second = nextRevision(first, documentOf(3001), AUTHOR);
+    const first = nextRevision(empty, { document: documentOf(3000) }, AUTHOR);
+    const second = nextRevision(first, { document: documentOf(3001) }, AUTHOR);
     const encoded = encodeRevision(second);
     expect(encoded.text.length).to.be.below(MAX_VALUE_LENGTH / 3);
     expect(decodeRevision(encoded)).to.deep.equal({ ...second, history: second.history.slice(1) });
   });
 
   it('leaves a small one readable', () => {
-    const revision = nextRevision(empty, documentOf(3), AUTHOR);
+    const revision = nextRevision(empty, { document: documentOf(3) }, AUTHOR);
     expect(encodeRevision(revision).text).to.contain('cache-2');
     expect(decodeRevision(encodeRevision(revision))).to.deep.equal(revision);
   });

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { RECEIVER_TYPES, sharedReceiverKeysOf } from '../../../../src/config/file/receiver-types.js';
-import { sharedKeysOf } from '../../../../src/config/cluster/document.js';
+import { sharedKeysOf } from '../../../../src/config/file/document.js';
 import { ENGINE_NAMES } from '../../../../src/engines/registry.js';
 import { configKeys, describeConfig, keyNamesUnder } from '../../../../src/config/file/describe.js';
 import { loadConfig } from '../../../../src/config/load.js';

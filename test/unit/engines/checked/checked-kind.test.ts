@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { allowlistOf } from '../../../../src/config/allowlist.js';
-import { splitEntry } from '../../../../src/config/cluster/document.js';
+import { splitEntry } from '../../../../src/config/file/document.js';
 import { loadConfig } from '../../../../src/config/load.js';
 import { serviceKind } from '../../../../src/engines/checked/checked-kind.js';
 import { CHECK_KEYS } from '../../../../src/engines/checked/health-check.js';

@@ -76,7 +76,7 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   error: errorDocumentSchema,
 };
 
-const SOURCE_FOLDERS = ['src/api', 'src/config/cluster', 'src/ports/http', 'src/host/lost-and-found'];
+const SOURCE_FOLDERS = ['src/api', 'src/config', 'src/ports/http', 'src/host/lost-and-found'];
 const BLOCK = /^(<!-- generated: (.+) -->\n)[^]*?^(?=<!-- end -->)/gm;
 
 /** Throws if a field has no description, or if a document or a route's response has no section on the page. */

@@ -1,7 +1,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
 import { healthyReport, type GroupSnapshot } from '../../../sentinel/index.js';
-import { additionRisks, awaitLateServers, changeRisks, departureRisks } from '../../../src/monitor/change-risks.js';
+import {
+  additionRisks,
+  awaitLateServers,
+  changeLosses,
+  changeRisks,
+  departureRisks,
+  requireConsent,
+} from '../../../src/monitor/consequences.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
 import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
@@ -140,4 +147,65 @@ describe('a change while a server is suspect', () => {
       expect(timers.nowMs()).to.equal(waitedMs);
     });
   }
+});
+
+describe('the losses of a change', () => {
+  const postgres = (keys: object) => ({
+    engine: 'postgres',
+    auth: { user: 'quorate', password: 'x' },
+    postgres: { data_dir: '/pg', bin_dir: '/bin', ...keys },
+  });
+  const parameters = (values: object) => postgres({ parameters: values });
+  const lossesOf = (from: object, to: object | null) => {
+    const [before, after] = [from, to].map(
+      (keys) => sampleHostFile(keys === null ? [] : [{ ...TELEMETRY, ...keys }]).config.groups[0],
+    );
+    const snapshot = sampleSnapshot({ servers: [5, 6, 7].map((n) => sampleServer({ server: S(n) })) });
+    return before === undefined ? [] : changeLosses(snapshot, before, after);
+  };
+
+  for (const [stronger, weaker, text] of [
+    [{}, { min_healthy_replicas: 0 }, 'with 0 healthy replicas instead of 1'],
+    [{}, { max_lag: '1m' }, 'max_lag'],
+    [{ max_lag: '1MB' }, { max_lag: '1GB' }, 'max_lag'],
+    [{}, { replica_timeout: '1m' }, 'replica_timeout'],
+    [{}, { allow_kill: false }, 'allow_kill'],
+    [{}, { address_conflict: 'override' }, 'address_conflict'],
+    [{ backup: { interval: '1d' } }, {}, 'no longer be taken'],
+    [{ backup: { interval: '1h' } }, { backup: { interval: '1d' } }, 'taken less often'],
+    [{ backup: { interval: '1d' } }, { backup: { interval: '1d', verify: false } }, 'no longer be verified'],
+    [{ backup: { keep: 14 } }, {}, 'could be removed'],
+    [{ backup: { keep: 9 } }, { backup: { keep: 9, max_age: '1d' } }, 'could be removed'],
+    [postgres({ acknowledgements: 2 }), postgres({ acknowledgements: 1 }), 'on 1 replica instead of 2'],
+    [parameters({}), parameters({ synchronous_commit: 'off' }), 'synchronous_commit'],
+    [parameters({ wal_level: 'logical' }), parameters({}), 'logical replication slot'],
+    [parameters({}), parameters({ max_slot_wal_keep_size: '1GB' }), 'invalidated'],
+    [parameters({ archive_mode: 'on' }), parameters({ archive_mode: 'off' }), 'point-in-time'],
+    [postgres({ pg_hba: ['host app app all md5'] }), postgres({}), 'lock clients out'],
+  ] as const) {
+    it(`include "${text}" for ${JSON.stringify(weaker)}, and nothing for the way back`, () => {
+      expect(lossesOf(stronger, weaker)).to.have.length(1);
+      expect([lossesOf(stronger, weaker).join().includes(text), lossesOf(weaker, stronger)]).to.deep.equal([true, []]);
+    });
+  }
+
+  it('include the removal of a led group', () => {
+    expect(lossesOf({}, null).join()).to.include('would be released');
+  });
+
+  it('need a confirmation, which --force does not give, except in a dry run', () => {
+    const none = { isForced: false, isConfirmed: false, isDryRun: false };
+    const [losses, both] = [
+      { risks: [], losses: ['loss'] },
+      { risks: ['risk'], losses: ['loss'] },
+    ];
+    expect(() => requireConsent(both, { ...none, isForced: true }))
+      .to.throw('loss')
+      .with.property('code', 'E_UNCONFIRMED');
+    expect(() => requireConsent(both, { ...none, isConfirmed: true }))
+      .to.throw('risk')
+      .with.property('code', 'E_UNSAFE');
+    for (const consent of [{ isConfirmed: true }, { isDryRun: true }])
+      expect(requireConsent(losses, { ...none, ...consent })).to.deep.equal(['loss']);
+  });
 });

@@ -1,13 +1,13 @@
 // The cluster configuration as a document: the part of quorate.yaml that all hosts share. Values keep the syntax of the
 // file. A key is shared only if it is listed here or by its engine, so nothing that arrives over the network can name a
-// program, a file or a credential.
+// program or a file. Credentials are not part of the document (../cluster/stored-credentials.ts).
 
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, likelyEngine } from '../../engines/registry.js';
 import { endpoint } from '../../platform/values/address.js';
 import { valueOf } from '../../platform/values/reading.js';
-import { sharedReceiverKeysOf } from '../file/receiver-types.js';
-import { isMapping, valueAt, type Mapping } from '../file/path.js';
+import { sharedReceiverKeysOf } from './receiver-types.js';
+import { isMapping, valueAt, type Mapping } from './path.js';
 
 export interface ClusterDocument {
   readonly groups: readonly Named[];
@@ -83,6 +83,11 @@ export function groupsIn(data: unknown): readonly Named[] {
   return entriesIn(data, 'groups');
 }
 
+export function serversIn(group: Named | undefined): readonly string[] {
+  const servers = group?.['servers'];
+  return Array.isArray(servers) ? servers.map(String) : [];
+}
+
 /** Skips entries without a name. */
 export function entriesIn(data: unknown, section: Section): readonly Named[] {
   const entries = valueAt(data, [section]);
@@ -92,12 +97,6 @@ export function entriesIn(data: unknown, section: Section): readonly Named[] {
 export function withEntries(document: ClusterDocument, section: Section, entries: readonly Named[]): ClusterDocument {
   const { notifications = [], ...others } = { ...document, [section]: entries };
   return notifications.length === 0 ? others : { ...others, notifications };
-}
-
-/** The entries of `current` that `data` does not list. */
-export function unlistedIn(data: unknown, current: ClusterDocument, section: Section): readonly Named[] {
-  const listed = new Set(entriesIn(data, section).map(({ name }) => name));
-  return entriesIn(current, section).filter(({ name }) => !listed.has(name));
 }
 
 export function isNamed(value: unknown): value is Named {
@@ -131,7 +130,8 @@ function split(mapping: Mapping, keys: readonly string[]): { shared: Mapping; ow
   return { shared: Object.fromEntries(shared), own: Object.fromEntries(own) };
 }
 
-function joined(shared: Mapping, own: Mapping): Mapping {
+/** Merges nested mappings. The values of the second win. */
+export function joined(shared: Mapping, own: Mapping): Mapping {
   const merged = Object.entries(own).map(([key, value]): [string, unknown] => {
     const other = valueAt(shared, [key]);
     return [key, isMapping(value) && isMapping(other) ? joined(other, value) : value];

@@ -1,14 +1,41 @@
-// Predicts whether a change of the cluster configuration, or of a group's members, would stop writes or end a guarantee.
+// Judges a change before it is made. A risk stops writes or ends a guarantee, and needs `--force`. A loss weakens
+// durability, fencing or backups, or discards data, and needs a confirmation. Each is one sentence.
 
 import { isDeepStrictEqual } from 'node:util';
 import { hostOf, votesNeeded, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
+import type { Consent } from '../api/config.js';
 import { isServing } from '../api/group-status.js';
 import { GUARANTEE_TITLES, type Guarantee } from '../api/guarantee.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
+import { DEFAULT_BACKUP_SETTINGS } from '../config/file/schema.js';
 import { minServers } from '../config/min-servers.js';
 import { engineOf } from '../engines/registry.js';
+import { AppError } from '../platform/errors.js';
 import { pollUntil, type Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
+import { retentionOf } from './jobs/backup-policy.js';
+
+export interface Consequences {
+  readonly risks: readonly string[];
+  readonly losses: readonly string[];
+}
+
+/**
+ * Returns all consequences. A dry run needs no confirmation.
+ * @throws AppError E_UNSAFE or E_UNCONFIRMED, with one line for each
+ */
+export function requireConsent({ risks, losses }: Consequences, consent: Consent): readonly string[] {
+  const isUnconfirmed = losses.length > 0 && !consent.isConfirmed && !consent.isDryRun;
+  if (risks.length > 0 && !consent.isForced) {
+    throw new AppError('E_UNSAFE', [...risks, ...losses].join('\n'), {
+      hint: `Nothing was changed. To accept this, repeat the command with --force${isUnconfirmed ? ' --yes' : ''}.`,
+    });
+  }
+  if (!isUnconfirmed) return [...risks, ...losses];
+  throw new AppError('E_UNCONFIRMED', losses.join('\n'), {
+    hint: 'Nothing was changed. To confirm this, repeat the command with --yes.',
+  });
+}
 
 const SUSPICION_TIMEOUT_MS = 2000;
 
@@ -19,7 +46,7 @@ export async function awaitLateServers(snapshot: () => GroupSnapshot | undefined
   await pollUntil(timers, () => isLate() !== true, { timeoutMs: SUSPICION_TIMEOUT_MS, everyMs: 50 });
 }
 
-/** For a led group that is running. `after` is undefined if the group is removed. Each risk is one sentence. */
+/** For a led group that is running. `after` is undefined if the group is removed. */
 export function changeRisks(
   snapshot: GroupSnapshot,
   before: GroupConfig,
@@ -28,6 +55,73 @@ export function changeRisks(
   if (before.isWatched || snapshot.version === 0) return [];
   const risks = after === undefined ? removalRisks(snapshot, before) : settingRisks(snapshot, before, after);
   return risks.filter((risk) => risk !== false).map((risk) => `${before.name}: ${risk}`);
+}
+
+/** For a group that is running. `after` is undefined if the group is removed. What is a risk is not repeated. */
+export function changeLosses(
+  snapshot: GroupSnapshot,
+  before: GroupConfig,
+  after: GroupConfig | undefined,
+): readonly string[] {
+  const losses =
+    after === undefined
+      ? [!before.isWatched && 'its servers would be released, and would no longer be fenced or fail over']
+      : [...durabilityLosses(snapshot, before, after), ...fencingLosses(before, after)];
+  return [...losses, ...backupLosses(before, after)].flatMap((loss) =>
+    loss === false ? [] : `${before.name}: ${loss}`,
+  );
+}
+
+function durabilityLosses(
+  snapshot: GroupSnapshot,
+  before: GroupConfig,
+  after: GroupConfig,
+): readonly (string | false)[] {
+  const kind = engineOf(after.engine);
+  if (after.isWatched || kind.elects === 'servers' || !kind.hasData) return [];
+  const [copies = 0, copiesBefore = 0] = [after.acknowledgements, before.acknowledgements];
+  const minimumOf = (group: GroupConfig) => minServers({ ...group, acknowledgements: 0 }, snapshot) - 1;
+  return [
+    copies > 0 &&
+      copies < copiesBefore &&
+      `each acknowledged write would be on ${countText(copies, 'replica')} instead of ${copiesBefore}`,
+    minimumOf(after) < minimumOf(before) &&
+      `the master would accept writes with ${countText(minimumOf(after), 'healthy replica')} instead of ${minimumOf(before)}`,
+    (after.maxLagBytes > before.maxLagBytes || (after.maxLagMs ?? 0) > (before.maxLagMs ?? 0)) &&
+      'a failover could promote a replica that lacks more writes (max_lag)',
+    ...(kind.losses?.(before.engineKeys, after.engineKeys) ?? []),
+  ];
+}
+
+function fencingLosses(before: GroupConfig, after: GroupConfig): readonly (string | false)[] {
+  return [
+    after.isKillForbidden === true &&
+      before.isKillForbidden !== true &&
+      'a master that hangs, and that the packet filter cannot stop, would no longer be replaced at once (allow_kill)',
+    after.virtualAddressConflict === 'override' &&
+      before.virtualAddressConflict !== 'override' &&
+      'a virtual address would be claimed even while another machine has it (address_conflict)',
+  ];
+}
+
+function backupLosses({ backup: before = DEFAULT_BACKUP_SETTINGS }: GroupConfig, group: GroupConfig | undefined) {
+  const after = group?.backup ?? DEFAULT_BACKUP_SETTINGS;
+  const slowed = (what: string, [from, to]: readonly (number | undefined)[]) =>
+    from !== undefined &&
+    (to === undefined
+      ? `backups would no longer be ${what} on a schedule`
+      : to > from && `backups would be ${what} less often`);
+  const verifying = [before, after].map((each) => (each.verify ? (each.verify_interval ?? each.interval) : undefined));
+  const [kept, keptBefore] = [retentionOf(after), retentionOf(before)];
+  return [
+    slowed('taken', [before.interval, after.interval]) || slowed('verified', verifying),
+    group !== undefined &&
+      (kept.keep < keptBefore.keep || kept.maxAgeMs < keptBefore.maxAgeMs) &&
+      'backups that are kept now could be removed',
+    group !== undefined &&
+      after.timeout < before.timeout &&
+      'a backup that needs longer than the new timeout would fail',
+  ];
 }
 
 /** Only the master's own monitor can unfence it and disarm its watchdog, and only while it runs the group. */
@@ -53,6 +147,9 @@ function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: Group
   const voters = snapshot.monitors.filter(({ isLive, muted }) => isLive && muted === null).length;
   const replicas = snapshot.servers.filter((each) => each.role === 'replica' && isServing(each)).length;
   const [needed, neededBefore] = [minServers(after, snapshot) - 1, minServers(before, snapshot) - 1];
+  const removed = before.virtualAddresses
+    .map(({ address }) => address)
+    .filter((old) => after.virtualAddresses.every(({ address }) => address !== old));
   const addressing = (group: GroupConfig) => [group.virtualAddresses, group.addressMode, group.virtualAddressConflict];
   return [
     after.quorum !== before.quorum &&
@@ -68,7 +165,9 @@ function settingRisks(snapshot: GroupSnapshot, before: GroupConfig, after: Group
     dataRisk(before, after),
     before.virtualAddresses.length > 0 &&
       !isDeepStrictEqual(addressing(before), addressing(after)) &&
-      'its virtual addresses would be released for a moment, which resets the connections to them',
+      (removed.length > 0
+        ? `the clients of ${removed.join(', ')} would no longer reach the master`
+        : 'its virtual addresses would be released for a moment, which resets the connections to them'),
   ];
 }
 
@@ -144,10 +243,6 @@ export function additionRisks(
   const masters = [...probes].flatMap(([server, result]) =>
     result.kind === 'answered' && result.role === 'master' ? server : [],
   );
-  const unusable = [...probes].flatMap(([server, result]) => {
-    if (result.kind === 'faulty') return `${server} cannot be supervised: ${result.detail}`;
-    return result.kind === 'silent' || result.kind === 'refused' ? `${server} does not respond` : [];
-  });
   const rivals =
     masters.length > 1
       ? [`${masters.join(', ')} are all masters, and would refuse writes until you choose one with ts add server`]
@@ -158,5 +253,16 @@ export function additionRisks(
       (master) =>
         `the master ${master} has no monitor on its host, so it could never be unfenced, and a failover would have to be forced`,
     );
-  return [...unusable, ...rivals, ...unmonitored].map((risk) => `${name}: ${risk}`);
+  return [...loginRisks({ name }, probes), ...[...rivals, ...unmonitored].map((risk) => `${name}: ${risk}`)];
+}
+
+/** The servers that do not respond to a probe with the new settings, or that reject its login. */
+export function loginRisks(
+  { name }: Pick<GroupConfig, 'name'>,
+  probes: ReadonlyMap<ServerId, ProbeResult>,
+): readonly string[] {
+  return [...probes].flatMap(([server, result]) => {
+    if (result.kind === 'faulty') return `${name}: ${server} cannot be supervised: ${result.detail}`;
+    return result.kind === 'silent' || result.kind === 'refused' ? `${name}: ${server} does not respond` : [];
+  });
 }

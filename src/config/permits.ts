@@ -1,0 +1,105 @@
+// Root's permissions, as signatures that the monitors can carry but not forge. The key of the cluster's certificate
+// authority signs them, and only root can read that key.
+
+import { sign, verify, X509Certificate } from 'node:crypto';
+import * as z from 'zod/mini';
+import { likelyEngine } from '../engines/registry.js';
+import { prefixedAddress } from '../platform/values/address.js';
+import { valueOf } from '../platform/values/reading.js';
+import { isWatched } from './checks/watched-checks.js';
+import { serversIn, type ClusterDocument, type Named } from './file/document.js';
+import { valueAt } from './file/path.js';
+import type { HostFile } from './load.js';
+
+/** The monitor's copy of the permits in its data directory, which `quorate-allow` verifies. */
+export const PERMITS_NAME = 'permits.json';
+
+export const permitSchema = z.object({
+  /** `server HOST:PORT`, which the monitor of that host may fence, or `address INTERFACE ADDRESS/PREFIX`. */
+  rights: z.readonly(z.array(z.string().check(z.regex(/^(?:server \S+|address \S+ \S+)$/)))),
+  /** ECDSA with SHA-256, in base64url. Empty in a dry run, which then assumes that root would sign. */
+  signature: z.string().check(z.maxLength(128)),
+});
+
+export type Permit = Readonly<z.output<typeof permitSchema>>;
+
+/** A rollback may need a permit again. */
+const MAX_UNUSED = 20;
+
+/** The rights that the groups of a document may need. Invalid values are skipped. */
+export function rightsIn({ groups }: ClusterDocument): readonly string[] {
+  return groups.flatMap((group) => {
+    if (isWatched(group, [])) return [];
+    const fenced = 'guardsOnlyAddress' in likelyEngine(group['engine']) ? [] : serversIn(group);
+    return [...fenced.map((server) => `server ${server}`), ...addressRightsOf(group)];
+  });
+}
+
+function addressRightsOf(group: Named): readonly string[] {
+  return [group['virtual_addresses'] ?? [], group['reader_addresses'] ?? []].flat().flatMap((listed: unknown) => {
+    const [known, name] = [valueOf(prefixedAddress, valueAt(listed, ['address'])), valueAt(listed, ['interface'])];
+    return known === null || typeof name !== 'string' ? [] : `address ${name} ${known.address}/${known.prefix}`;
+  });
+}
+
+/** `key` is that of the authority, in PEM. */
+export function signPermit(key: string, rights: readonly string[]): Permit {
+  return { rights, signature: signatureOf(key, permitText(rights)) };
+}
+
+/** The rights in those permits that the authority of this host has signed. None if the host has no such authority. */
+export function permittedBy(file: HostFile, permits: readonly Permit[]): readonly string[] {
+  const cert = isSelfUpdating(file) ? file.external.texts.get('monitor.tls.ca_file') : undefined;
+  const isValid = ({ rights, signature }: Permit) =>
+    cert !== undefined && isSigned(cert, permitText(rights), signature);
+  return permits.filter(isValid).flatMap(({ rights }) => rights);
+}
+
+/** Like `permittedBy`, but also the rights that a dry run expects root to sign. Only for a forecast. */
+export function expectedFrom(file: HostFile, permits: readonly Permit[]): readonly string[] {
+  const unsigned = isSelfUpdating(file) ? permits.filter(({ signature }) => signature === '') : [];
+  return [...permittedBy(file, permits), ...unsigned.flatMap(({ rights }) => rights)];
+}
+
+/** Whether `ts setup` or `ts join` has given this host the cluster's authority, so that root can verify signatures. */
+export function isSelfUpdating({ data }: HostFile): boolean {
+  return valueAt(data, ['monitor', 'tls', 'ca_key_file']) !== undefined;
+}
+
+/** Adds the permit if it is valid on this host and has a new right. Drops old ones that the document does not need. */
+export function withPermit(
+  { permits, document }: { readonly permits: readonly Permit[]; readonly document: ClusterDocument },
+  added: Permit,
+  { file, isDryRun }: { readonly file: HostFile; readonly isDryRun: boolean },
+): readonly Permit[] {
+  const known = new Set(permittedBy(file, permits));
+  if ((isDryRun ? expectedFrom : permittedBy)(file, [added]).every((right) => known.has(right))) return permits;
+  const needed = new Set(rightsIn(document));
+  const all = [...permits, added];
+  return all.filter(({ rights }, index) => all.length - index <= MAX_UNUSED || rights.some((each) => needed.has(each)));
+}
+
+/** The value of `monitor.admission`: the IDs of a monitor and its servers, and their signature. */
+export function admit({ key }: { readonly key: string }, members: readonly string[]): string {
+  const listed = members.join(',');
+  return `${listed} ${signatureOf(key, `admission ${listed}`)}`;
+}
+
+/** The IDs in an admission; none unless this authority has signed it. */
+export function admittedBy({ cert }: { readonly cert: string }, admission: string): readonly string[] {
+  const [listed = '', signature = ''] = admission.split(' ');
+  return isSigned(cert, `admission ${listed}`, signature) ? listed.split(',') : [];
+}
+
+function permitText(rights: readonly string[]): string {
+  return `permit ${JSON.stringify(rights)}`;
+}
+
+function signatureOf(key: string, text: string): string {
+  return sign('sha256', Buffer.from(`quorate ${text}`), key).toString('base64url');
+}
+
+function isSigned(cert: string, text: string, signature: string): boolean {
+  const { publicKey } = new X509Certificate(cert);
+  return verify('sha256', Buffer.from(`quorate ${text}`), publicKey, Buffer.from(signature, 'base64url'));
+}
