@@ -8,6 +8,7 @@ import type { Caller } from '../contract/engine-kind.js';
 import { AgentGuard } from './agent-link/client.js';
 import { agentSocket, type SharedSettings } from './agent-link/protocol.js';
 import type { PostgresGroup } from './host/keys.js';
+import { addressesOf } from './host/site.js';
 import type { CommitSettings } from './sql/prober.js';
 import { LocalServer } from './local-server.js';
 import { changePassword } from './password-change.js';
@@ -24,6 +25,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     acknowledgements: group?.policy?.acknowledgements ?? postgres?.acknowledgements ?? 0,
     when_alone: postgres?.when_alone ?? 'wait',
   });
+  let addresses = addressesOf(settings);
   let local: LocalServer | null = null;
   const guard = home && new AgentGuard({ socket: agentSocket(home), timers });
   const identities = new IdentityCheck(caller);
@@ -52,6 +54,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       isGuarded: () => guard?.isUsed === true,
       commits,
       shared: () => sharedPartOf(postgres),
+      addresses: () => addresses,
       onConnectionLost,
       changePassword: (change) => changePassword({ login, timers }, server, change),
     }));
@@ -65,7 +68,10 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       const { cautionsOf } = await import('./advice/cautions.js');
       return cautionsOf({ socket: agentSocket(home), login: loginOf(settings, resolver), timers }, change);
     },
-    reconfigure: (changed) => void ({ postgres } = changed.engineKeys),
+    reconfigure: (changed) => {
+      ({ postgres } = changed.engineKeys);
+      addresses = addressesOf(changed);
+    },
     noteGroup: (note) => {
       group = note;
       identities.noteGroup(note);

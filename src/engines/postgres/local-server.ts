@@ -32,7 +32,7 @@ import {
   type AgentEndpoint,
   type NoResponse,
 } from './agent-link/client.js';
-import type { AgentCommand, AgentResponse, SharedSettings } from './agent-link/protocol.js';
+import type { Addresses, AgentCommand, AgentResponse, SharedSettings } from './agent-link/protocol.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { CommitSettings, Prober } from './sql/prober.js';
 
@@ -45,6 +45,7 @@ export interface LocalServerOptions {
   readonly isGuarded: () => boolean;
   readonly commits: () => CommitSettings;
   readonly shared: () => SharedSettings;
+  readonly addresses: () => Addresses;
   readonly onConnectionLost: (listener: () => void) => void;
   readonly changePassword: (change: PasswordChange) => Promise<ActionResult>;
 }
@@ -97,13 +98,16 @@ export class LocalServer implements EngineServer {
 
   /** Sends the group to the agent and fetches its status. This doubles as the monitor's heartbeat. */
   pollAgent(): void {
-    const { agent, group, commits, shared } = this.#options;
+    const { agent, group, commits, shared, addresses } = this.#options;
     this.#isUpdatePending = this.#isPolling;
     if (this.#isPolling) return;
     this.#isPolling = true;
     this.#polledAtMs = agent.timers.nowMs();
     void this.#statusLink
-      .send({ kind: 'status', group: group(), commits: commits(), shared: shared() }, STATUS_TIMEOUT_MS)
+      .send(
+        { kind: 'status', group: group(), commits: commits(), shared: shared(), addresses: addresses() },
+        STATUS_TIMEOUT_MS,
+      )
       .then((response) => {
         this.#isPolling = false;
         this.#fault = faultIn(response);

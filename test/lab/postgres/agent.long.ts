@@ -430,6 +430,19 @@ describe('PostgreSQL with tls', () => {
     await forkAndRewind(master, standby);
   });
 
+  it('is made to listen on a virtual address that only the cluster configuration lists', async () => {
+    const master = await tlsGroup({}).startMaster();
+    const wildcards = () =>
+      master.files.sql("select 1 from pg_file_settings where name = 'listen_addresses' and setting = '*'");
+    expect(await wildcards()).to.deep.equal([]);
+    await master.send({
+      kind: 'status',
+      group: null,
+      addresses: { virtualAddresses: ['192.0.2.9'], readerAddresses: [] },
+    });
+    await waitFor('the wildcard', async () => (await wildcards()).length > 0, 60_000);
+  });
+
   it('gets a warning for a virtual address that its certificate does not cover', async () => {
     const master = await tlsGroup({ virtual_addresses: [{ address: '192.0.2.9', interface: 'none0' }] }).startMaster();
     expect(await master.checkConfig()).to.include('a certificate that is not valid for the virtual address 192.0.2.9');

@@ -37,8 +37,18 @@ const endpoints = z.array(z.object({ host: z.string(), port: z.nullable(z.uint32
 const shared = z.object({ ...SHARED_SETTINGS, never_synchronous: endpoints });
 export type SharedSettings = z.output<typeof shared>;
 
+const hosts = z.readonly(z.array(z.string()).check(z.maxLength(64)));
+const addresses = z.object({ virtualAddresses: hosts, readerAddresses: hosts });
+export type Addresses = z.output<typeof addresses>;
+
 const commandSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('status'), group: z.nullable(group), commits, shared: z.optional(shared) }),
+  z.object({
+    kind: z.literal('status'),
+    group: z.nullable(group),
+    commits,
+    shared: z.optional(shared),
+    addresses: z.optional(addresses),
+  }),
   z.object({ kind: z.literal('promote'), commits }),
   z.object({ kind: z.literal('guard'), deadline: z.nullable(deadlineSchema) }),
   z.object({ kind: z.enum(['ended', 'fence', 'dismiss', 'resume', 'suspend', 'wake', 'kill']) }),

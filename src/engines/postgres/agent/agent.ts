@@ -200,6 +200,7 @@ export class Agent {
     // A promotion repeats these settings, because it may overtake the status request that changed them.
     if ('commits' in command) Object.assign(site.settings, command.commits);
     if ('shared' in command) Object.assign(site.settings, command.shared);
+    if ('addresses' in command) Object.assign(site, command.addresses);
     if (command.kind === 'job') return { kind: 'finished', result: await this.#runJob(command, call) };
     if (command.kind === 'status') return this.#onStatusRequest(command.group);
     if (command.kind === 'guard') return this.#guard.arm(command.deadline);

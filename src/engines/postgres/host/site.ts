@@ -19,6 +19,7 @@ export interface Site {
   /** The operating system user that owns the data. The database superuser has the same name. */
   readonly owner: string;
   readonly login: Login;
+  /** The agent overwrites both lists with those of its monitor. */
   readonly virtualAddresses: readonly string[];
   readonly readerAddresses: readonly string[];
   readonly timers: Timers;
@@ -37,6 +38,12 @@ export function siteOf(
     dataDir: settings.data_dir,
     workDir: workDirOf(settings),
     login: loginOf(group, resolver),
+    ...addressesOf(group),
+  };
+}
+
+export function addressesOf(group: PostgresGroup): Pick<Site, 'virtualAddresses' | 'readerAddresses'> {
+  return {
     virtualAddresses: group.virtualAddresses?.map(({ address }) => address) ?? [],
     readerAddresses: group.readerAddresses?.map(({ address }) => address) ?? [],
   };
