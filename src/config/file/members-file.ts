@@ -23,7 +23,7 @@ export function membersFileOf({ path, data }: { readonly path: string; readonly 
   return typeof named === 'string' ? resolve(dirname(path), named) : null;
 }
 
-/** The members file decides the peers and the servers, and quorate.yaml everything else. It also decides which groups exist. */
+/** The members file decides the peers and the servers. quorate.yaml decides everything else, including which groups exist. */
 export function withMembersFile(written: Mapping, members: unknown): Mapping {
   const ofMonitor = Object.entries(mappingAt(members, ['monitor'])).filter(([key]) => MEMBER_KEYS.includes(key));
   const monitor = { ...mappingAt(written, ['monitor']), ...Object.fromEntries(ofMonitor) };

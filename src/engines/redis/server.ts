@@ -28,7 +28,7 @@ import { probe, ping } from './session/probe.js';
 import { Route, type Routes } from './session/routes.js';
 import { changePassword } from './actions/password.js';
 import { promote } from './actions/promote.js';
-import { release, type ReleaseRequest } from './actions/release.js';
+import { release } from './actions/release.js';
 import { createSession, sightingOf, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 import type { AuditPace } from '../contract/audit-pace.js';
 import type { IdentityCheck, Sighting } from '../contract/identity-check.js';
@@ -254,19 +254,22 @@ async function releaseServer(
   { server, limits, resolver, timers }: RedisServerOptions,
   { mayUnfence, timeoutMs }: ReleaseOptions,
 ): Promise<ReleaseResult> {
-  const askAboutFile: ReleaseRequest['askAboutFile'] = async (verb, file) => {
+  const askAboutFile = async ({ link }: RedisPeer, verb: string, file: string): Promise<string> => {
     if (!isThisHost(splitAddress(server).host, resolver)) return 'skipped its host has no monitor';
+    const path = await readPath(link, splitAddress(server).port);
+    if (path === undefined) return 'failed the server is busy';
+    if (path.kind !== 'direct') return 'skipped the process at its address may be a proxy';
     const program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers });
     const request = `${verb} ${listenerOf(server, resolver?.self)} ${Buffer.from(file).toString('hex')}`;
     const answer = await program.ask(request, timeoutMs / 2);
     await program.close();
     return answer.isAnswered ? answer.line : `failed ${answer.reason}`;
   };
-  const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server), askAboutFile };
+  const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server) };
   const result = await session.run<ReleaseResult>({
     kind: 'action',
     timeoutMs,
-    task: (peer) => release(peer, request),
+    task: (peer) => release(peer, { ...request, askAboutFile: (verb, file) => askAboutFile(peer, verb, file) }),
     otherwise: ({ why }) => ({ isDone: false, reason: why }),
   });
   if (!result.isDone) return { isDone: false, reason: `${server} ${result.reason}` };
@@ -317,7 +320,8 @@ async function checkNextStart(session: Session, { server, address, timers }: Aud
   const inspector = openFileInspector(timers);
   const listener = listenerOf(server, address.resolver?.self);
   const nextStart = new NextStart({ server: listener, inspector: () => inspector, isLed: () => false, timers });
-  const task = ({ link, identity }: RedisPeer) => nextStart.check(link, identity.runId);
+  const task = async ({ link, identity }: RedisPeer) =>
+    (await readPath(link, splitAddress(server).port))?.kind === 'direct' ? nextStart.check(link, identity.runId) : [];
   return session
     .run({ kind: 'query', timeoutMs, task, otherwise: () => [] })
     .finally(() => void inspector.program.close());

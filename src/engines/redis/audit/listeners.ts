@@ -68,7 +68,7 @@ export class Listeners {
     ]);
     if (other.kind === 'error' && !isForbidding(other)) return;
     const port = parseWhole(settingOf(own) ?? undefined) ?? undefined;
-    this.#process = { instance, port: known.port ?? port, hasSocket, path };
+    this.#process = { instance, port: known.port ?? port, hasSocket, path: path ?? known.path };
     this.#movedToPort = port === undefined || port === this.#process.port ? null : port;
     this.otherPort = parseWhole(settingOf(other) ?? undefined) ?? 0;
     this.#readAtMs = timers.nowMs();
@@ -132,9 +132,14 @@ async function readHasSocket(link: RedisLink): Promise<boolean | undefined> {
   return reply.kind === 'error' ? undefined : (settingOf(reply) ?? '') !== '';
 }
 
-/** Compares the server's own end of the connection with the address and port to which the link has connected. */
-export async function readPath(link: RedisLink, port: number): Promise<ClientPath> {
-  const own = readAddress(/\bladdr=(\S+)/.exec(textOf(await link.call('CLIENT', 'INFO')))?.[1] ?? '');
+/**
+ * Compares the server's own end of the connection with the address and port to which the link has connected. Undefined
+ * after a transient error, such as `BUSY`.
+ */
+export async function readPath(link: RedisLink, port: number): Promise<ClientPath | undefined> {
+  const reply = await link.call('CLIENT', 'INFO');
+  if (reply.kind === 'error' && !isForbidding(reply)) return undefined;
+  const own = readAddress(/\bladdr=(\S+)/.exec(textOf(reply))?.[1] ?? '');
   if (own === null) return { kind: (await isNeighbor(link, port)) ? 'direct' : 'hidden' };
   const isDirect = own.port === port && canonicalHost(own.host) === canonicalHost(link.address()?.split('%')[0] ?? '');
   return isDirect ? { kind: 'direct' } : { kind: 'forwarded', target: joinAddress(own.host, own.port) };
