@@ -10,7 +10,7 @@ import { createLiveness } from './state/liveness.js';
 import { emitEvent, PolicyState, type Start, type State } from './state/state.js';
 import { maybeSavePause } from './maintenance/restrictions.js';
 import { isUnsupported } from './members/feature-level.js';
-import { admit, onContacted, onLinked, onUnlinked, reconcileConnections } from './links/connections.js';
+import { admit, onContacted, onLinked, onRefused, onUnlinked, reconcileConnections } from './links/connections.js';
 import { enrol, maybeHurry } from './links/liveness.js';
 import { mayBeRenewed, onRestarting } from './lease/lease.js';
 import { noteSpentGroupStates } from './lease/token.js';
@@ -196,6 +196,11 @@ function onInput(state: State, input: Input): void {
       return onLinked(state, input.peer);
     case 'contacted':
       return onContacted(state, input.peer);
+    case 'refused':
+      return onRefused(state, input.peer);
+    case 'removed':
+      state.isHeartbeatDue = true;
+      return kernel.noteRemoval(state, input.atUnixMs);
     case 'unlinked':
       return onUnlinked(state, input.peer, input.isClosed);
     case 'performed':

@@ -4,7 +4,7 @@ import { isRuleOn } from '../model/config.js';
 import type { Former } from '../model/group-state.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import { votesNeeded } from '../model/quorum.js';
-import type { KernelView, LocalMonitorCache } from './state.js';
+import type { Kernel, KernelView, LocalMonitorCache } from './state.js';
 
 /** Every server of the group, in the order of the group state. */
 export function serversOf({ config, record: { groupState } }: KernelView): readonly ServerId[] {
@@ -14,7 +14,14 @@ export function serversOf({ config, record: { groupState } }: KernelView): reado
 /** Every monitor whose vote counts. While the voters change, these are the old and the new ones. */
 export function votersOf(kernel: KernelView): readonly MonitorId[] {
   const next = kernel.record.groupState?.next?.voters;
-  return next === undefined ? currentVoters(kernel) : [...new Set([...currentVoters(kernel), ...next])];
+  const listed = next === undefined ? currentVoters(kernel) : [...new Set([...currentVoters(kernel), ...next])];
+  return kernel.removedAtUnixMs === null ? listed : listed.filter((voter) => voter !== kernel.config.self);
+}
+
+/** A removed monitor stops counting itself. The electorates stay as they are, so no majority becomes smaller. */
+export function noteRemoval(kernel: Kernel, atUnixMs: number | null): void {
+  kernel.removedAtUnixMs = atUnixMs;
+  kernel.localMonitors.source = null;
 }
 
 /** The current voters by the group state. */
@@ -72,7 +79,10 @@ export function isSameElectorate(a: readonly MonitorId[], b: readonly MonitorId[
 export function ownRemoval(kernel: KernelView): Former | null {
   const { self } = kernel.config;
   if (isMember(kernel, self)) return null;
-  return kernel.record.groupState?.former.findLast(({ monitor }) => monitor === self) ?? null;
+  const recorded = kernel.record.groupState?.former.findLast(({ monitor }) => monitor === self) ?? null;
+  if (recorded !== null || kernel.removedAtUnixMs === null) return recorded;
+  const server = serversOf(kernel).find((each) => hostOf(each) === hostOf(self)) ?? null;
+  return { monitor: self, server, atUnixMs: kernel.removedAtUnixMs };
 }
 
 /** The voter that shares its host with the server; null if the host has several voters or several servers. */

@@ -21,6 +21,8 @@ export interface Kernel {
   muted: MuteCause | null;
   /** Started without persistent state: takes no part in votes until it has learned what it may have promised. */
   isRecovering: boolean;
+  /** When a voter has proven that this host was removed, although the group state still lists it; otherwise null. */
+  removedAtUnixMs: number | null;
   /** This run's latest campaign, or null. */
   term: Term | null;
   /** This run's latest write as a leader, and the other voters that have it on disk; null if there was none. */
@@ -199,6 +201,7 @@ export function createKernel(
     writing: null,
     muted: null,
     isRecovering: record === null,
+    removedAtUnixMs: null,
     ...votes,
     promises: { owedUntilMs, recent: { sinceMs: now, maxMs: 0 }, given: null, grantedSeq: new Map(), earlier: [] },
     lease: { request: null, seq: 0, asked: new Map(), ...promised },

@@ -6,6 +6,7 @@ import type { LinkMessage } from '../model/message.js';
 import { transition } from './invariants.js';
 import type { Links, LinksView, StandingView } from './state.js';
 import * as disk from './disk.js';
+import * as electorate from './electorate.js';
 import * as fences from './fence.js';
 import * as lease from './lease.js';
 import * as links from './links.js';
@@ -18,6 +19,7 @@ export const passTime = transition((kernel, now: number) => void (kernel.now = M
 export const onPersisted = transition(disk.onPersisted);
 export const onPersistFailed = transition(disk.onPersistFailed);
 export const recover = transition(disk.recover);
+export const noteRemoval = transition(electorate.noteRemoval);
 export const onVote = transition(votes.onVote);
 export const noteLeader = transition(votes.noteLeader);
 export const onWrite = transition(register.onWrite);

@@ -32,9 +32,14 @@ export function reconcileConnections(state: State): void {
 
 export function onLinked(state: State, monitor: MonitorId): void {
   if (!isMember(state, monitor) && !state.peers.has(monitor)) return;
-  const linked = { isLinked: true, hasClosed: false, linkChangedAtMs: state.now, sentVersion: null };
+  const linked = { isLinked: true, hasClosed: false, refusedAtMs: null, linkChangedAtMs: state.now, sentVersion: null };
   state.peers.set(monitor, Object.assign(state.peers.get(monitor) ?? new Peer(), linked));
   state.isHeartbeatDue = true;
+}
+
+export function onRefused(state: State, monitor: MonitorId): void {
+  const peer = state.peers.get(monitor);
+  if (peer?.isLinked === false) peer.refusedAtMs = state.now;
 }
 
 /** A closed link is the earliest sign that a monitor has exited. If it was the leader, stop waiting for it. */

@@ -18,8 +18,8 @@ import {
   whyMuted,
 } from '../kernel/index.js';
 import type { Amendments } from '../state/leadership.js';
-import type { State } from '../state/state.js';
-import { isOutdated, isPresent, liveVoters } from './presence.js';
+import { healthOf, type State } from '../state/state.js';
+import { isOutdated, isPresent, isRefusing, liveVoters } from './presence.js';
 
 /** How many votes a leader needs. While the voters change, the set that needs more votes counts. */
 export function needed(state: State): number {
@@ -92,9 +92,22 @@ export function isAwaitingVoters(state: State): boolean {
   const { config, now, startedAtMs, peers } = state;
   // For a fixed master that was replaced while its host was off, this wait is the only protection.
   const maxMs = soleVoterOf(state) === undefined ? AWAIT_VOTERS_MS : Number.POSITIVE_INFINITY;
+  if (serversOf(state).some((server) => mayBeRivalMaster(state, server))) return true;
   if (now - startedAtMs >= Math.min(maxMs, 1.5 * config.downAfterMs)) return false;
   const others = votersOf(state).filter((voter) => voter !== config.self);
   return others.some((voter) => !peers.get(voter)?.heartbeat) || isOutdated(state, others);
+}
+
+/**
+ * A monitor that has refused this one since its start is not dead, and may lead the cluster that a reset has left. Only
+ * its server can show otherwise.
+ */
+function mayBeRivalMaster(state: State, server: ServerId): boolean {
+  const monitor = localMonitorOf(state, server);
+  if (monitor === null || !isRefusing(state, monitor) || state.peers.get(monitor)?.linkChangedAtMs !== null)
+    return false;
+  const { report, isDown } = healthOf(state, server);
+  return isDown || report === null || (report.role === 'master' && report.isFenced !== true);
 }
 
 /** Twice the reconnect interval. */

@@ -84,6 +84,15 @@ export function missedAtMs(state: State, monitor: MonitorId): number {
   return heardAtMs + heartbeatIntervalMs(state, heartbeat);
 }
 
+/** Whether the monitor runs, but refuses a link. It may be under a later group state, which it cannot send. */
+export function isRefusing({ now, peers }: State, monitor: MonitorId | null): boolean {
+  const refusedAtMs = monitor === null ? null : (peers.get(monitor)?.refusedAtMs ?? null);
+  return refusedAtMs !== null && now - refusedAtMs < REFUSAL_MS;
+}
+
+/** Several attempts to link. */
+const REFUSAL_MS = 5000;
+
 /** Whether the monitor is this one, or is heard now. */
 export function isPresent(state: State, monitor: MonitorId): boolean {
   if (monitor === state.config.self) return true;

@@ -27,6 +27,10 @@ export type Input =
   | { readonly kind: 'unlinked'; readonly peer: MonitorId; readonly isClosed: boolean }
   /** An unknown monitor that has the cluster secret is trying to connect. */
   | { readonly kind: 'contacted'; readonly peer: MonitorId }
+  /** The peer's monitor runs, but the two cannot be linked. Repeated about once a second. */
+  | { readonly kind: 'refused'; readonly peer: MonitorId }
+  /** A voter that cannot be linked has proven at this time that this host was removed. Null withdraws that. */
+  | { readonly kind: 'removed'; readonly atUnixMs: number | null }
   /** How an action on a server ended; exactly one per effect of these kinds (see `Action`). */
   | { readonly kind: 'performed'; readonly action: Action; readonly server: ServerId; readonly result: ActionResult }
   /** How the action of a `performFor` effect ended; exactly one per effect. */

@@ -9,7 +9,7 @@ import { emit, emitEvent, healthOf, isDiscardable, stableMaster, type Correction
 import { isDue } from '../state/timers.js';
 import { currentRestore, failedServer } from '../maintenance/restrictions.js';
 import { canActOn, isAwaitingVoters, mutedReason, usableVoters } from '../members/members.js';
-import { echoedSeq, isPresent, liveVoters, versionOf } from '../members/presence.js';
+import { echoedSeq, isPresent, isRefusing, liveVoters, versionOf } from '../members/presence.js';
 import { holdsLease } from '../lease/lease.js';
 import { isReachable } from '../detection/verdict.js';
 import { awaitsSave, withholdsFullSyncs } from '../data/full-sync.js';
@@ -92,7 +92,7 @@ function noteAgreement(state: State, server: ServerId): void {
 
 function correct(state: State, server: ServerId, master: ServerId): void {
   if (enforcerOf(state, server, master) !== state.config.self || server === failedServer(state)) return;
-  if (isRestoredByHand(state, server)) return;
+  if (isRestoredByHand(state, server) || isRefusing(state, localMonitorOf(state, server))) return;
   const correction = state.corrections.get(server) ?? beginCorrection(state, server);
   if (!isDue(state, 'correction', correction.sinceMs + (isLeader(state) ? 0 : state.periods.graceMs))) return;
   // The others may have promoted this server, or the one that it follows.

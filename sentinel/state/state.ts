@@ -192,6 +192,8 @@ export class Peer {
   isLinked = false;
   /** Whether the last link ended because the peer's process exited. */
   hasClosed = false;
+  /** When a link was last refused although the peer runs; null if that has not happened since the last link. */
+  refusedAtMs: number | null = null;
   /**
    * When the current link started or came back after a silence, or the last one ended; null if there was none in this
    * run.

@@ -26,6 +26,7 @@ import {
   type RefusalReason,
   type RefusedHandshake,
 } from './handshake/refusal.js';
+import type { RemovalNotices } from './removal-notices.js';
 import { createRenewal, type Renewal } from './renewal.js';
 
 /** From the peer's greeting. */
@@ -36,6 +37,7 @@ export interface PeerLinksOptions extends ConnectorOptions {
   /** Call `noteLevel` when the level has changed. */
   readonly protocols: () => Protocols;
   readonly machines?: Pick<Machines, 'refusalOf' | 'noteLinked' | 'noteLost'>;
+  readonly notices?: Pick<RemovalNotices, 'keys' | 'receive'>;
   /** Replaces the usual advice for a refused link. */
   readonly hints?: Partial<typeof REFUSAL_HINTS>;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
@@ -57,6 +59,8 @@ export interface PeerLinksOptions extends ConnectorOptions {
   readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
   /** An unknown monitor has sent a greeting with a valid secret. It gets no link. */
   readonly onContacted?: (peer: MonitorId) => void;
+  /** A process on the peer's host has refused a link, or was refused, for a reason that will last. */
+  readonly onRefused?: (peer: MonitorId) => void;
   /** Two processes with the same ID are connecting alternately. `names` describes both. */
   readonly onDuplicate: (peer: MonitorId, names: readonly string[]) => void;
 }
@@ -77,9 +81,11 @@ const LASTING: readonly RefusalReason[] = [
   'wrong-secret',
   'replaced-here',
   'replaced-there',
+  'removed-here',
 ];
 /** A running dialler tries again well within this time. */
 const REFUSAL_MS = 5000;
+const ASK_BACK_MS = 500;
 
 export class PeerLinks {
   readonly #options: PeerLinksOptions;
@@ -103,6 +109,7 @@ export class PeerLinks {
     this.#connections = createConnections({
       ...options,
       isKnownPeer: (monitor) => this.#peers.has(monitor),
+      keysOfRemoved: (id) => (this.#peers.get(id)?.isFormer === true ? (options.notices?.keys ?? null) : null),
       refusalOf: (peer, address) => options.machines?.refusalOf({ ...peer, address: plainAddress(address) }) ?? null,
       onGreeted: (socket) => this.#admission.confirm(socket),
       onAgreed: (established) => this.#establish(established),
@@ -321,6 +328,20 @@ export class PeerLinks {
     return mismatchText({ ...own, version, host: hostOf(monitor) }, theirs, clusterLevel(own, build.protocols));
   }
 
+  /** Only a dialler can be given a removal notice, so a monitor that has refused a call calls back. */
+  #onLastingRefusal(peer: Peer, { dialled, remote, refusal }: RefusedHandshake, failure: LinkFailure): void {
+    const { notices, onRefused, resolver, timers } = this.#options;
+    peer.refusal = { ...failure, atMs: timers.nowMs() };
+    // An inbound connection can claim any identity.
+    const isGenuine = dialled !== null || addressesOf(hostOf(peer.id), resolver).includes(plainAddress(remote));
+    if (peer.isFormer) return;
+    if (isGenuine) onRefused?.(peer.id);
+    if (dialled !== null && refusal.reason === 'removed-here') notices?.receive(peer.id);
+    if (dialled !== null || timers.nowMs() - peer.askedBackAtMs < ASK_BACK_MS) return;
+    peer.askedBackAtMs = timers.nowMs();
+    this.contact(peer.id);
+  }
+
   #onRefused(refused: RefusedHandshake): void {
     const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
     const { reason, claimed } = refused.refusal;
@@ -332,10 +353,9 @@ export class PeerLinks {
       hint: this.#options.hints?.[reason] ?? REFUSAL_HINTS[reason],
     };
     const other = peer ?? (caller === null ? undefined : this.#peers.get(caller));
-    if (other !== undefined && LASTING.includes(reason))
-      other.refusal = { ...failure, atMs: this.#options.timers.nowMs() };
-    // An announcement is always refused.
-    if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
+    if (other !== undefined && LASTING.includes(reason)) this.#onLastingRefusal(other, refused, failure);
+    // A call against the direction of the link is always refused, and the dialler logs the cause of its own.
+    if (peer?.dialler === null || (caller !== null && (other?.dialler ?? null) !== null)) return;
     if (peer === undefined) logRefusal(this.#unknownPeersLog, refused, mismatch);
     else if (!peer.isFormer) logRefusal(this.#limitedLog, refused, mismatch);
     if (peer === undefined) return;

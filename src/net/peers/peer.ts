@@ -17,6 +17,8 @@ export interface Peer extends Renewable {
   failure: LinkFailure;
   /** The latest refusal, in either direction, that shows a running monitor with the wrong credentials or identity. */
   refusal: (LinkFailure & { readonly atMs: number }) | null;
+  /** When this monitor last called the peer back after a refusal. */
+  askedBackAtMs: number;
   /** The processes that have linked under this identity, the latest first. */
   processes: readonly Greeting[];
   handshakeTimeoutMs: number;
@@ -48,6 +50,7 @@ export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'ha
     linkedAtMs: 0,
     failure: NOT_YET,
     refusal: null,
+    askedBackAtMs: Number.NEGATIVE_INFINITY,
     processes: [],
     secret: null,
     isEncrypted: false,

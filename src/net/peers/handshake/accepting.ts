@@ -12,7 +12,7 @@ import {
   type HandshakeOptions,
   type HandshakeStep,
 } from './handshake.js';
-import { findCommonSecret, isProofOf, keysOf, proofOf, type Greetings } from './proof.js';
+import { findCommonKey, isProofOf, keysOf, openingKeyOf, proofOf, proofOfRemoval, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
 interface Session {
@@ -22,6 +22,8 @@ interface Session {
 
 export interface AcceptingOptions extends HandshakeOptions {
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
+  /** If the monitor was removed, the opening keys of all secrets that it may have; otherwise null. */
+  readonly keysOfRemoved?: (monitor: MonitorId) => readonly string[] | null;
   /** The greeting was valid; the proof is still pending. */
   readonly onGreeted: () => void;
 }
@@ -33,17 +35,30 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
   const onLink = (text: string): HandshakeStep => {
     const peer = readOpening(text);
     if (peer === null) return refuse('malformed');
-    const common = findCommonSecret(options.secrets, peer);
+    const common = findCommonKey(options.secrets.map(openingKeyOf), peer);
+    const notice = common === null || !isCompatible(peer) ? removalNotice(peer) : null;
+    if (notice !== null) return refuse('removed-there', { claimed: peer.monitor, notice });
     const reason = refusalReason(peer, common !== null);
     if (reason !== null) return refuse(reason, { claimed: peer.monitor });
-    if (commonProtocol(options.protocols, peer.protocols) === null) return refuseBuild(options, peer);
+    if (!isCompatible(peer)) return refuseBuild(options, peer);
     options.onGreeted();
     const own = ownGreeting(options, peer.monitor);
     session = {
       greetings: { dialler: peer, acceptor: own, binding: options.binding() },
-      secret: common?.secret ?? null,
+      secret: options.secrets[common?.ours ?? 0] ?? null,
     };
-    return { kind: 'reply', args: ['QUORATE', 'CHALLENGE', encodeGreeting({ ...own, chosen: common?.index ?? null })] };
+    return {
+      kind: 'reply',
+      args: ['QUORATE', 'CHALLENGE', encodeGreeting({ ...own, chosen: common?.theirs ?? null })],
+    };
+  };
+  const isCompatible = (peer: Opening): boolean => commonProtocol(options.protocols, peer.protocols) !== null;
+  /** Only a dialler that proves a secret gets one. Without secrets, the notice is empty. */
+  const removalNotice = (peer: Opening): string | null => {
+    const keys = peer.peer === options.self.monitor ? (options.keysOfRemoved?.(peer.monitor) ?? null) : null;
+    if (keys === null || peer.proofs.length === 0) return keys && '';
+    const key = keys[findCommonKey(keys, peer)?.ours ?? -1];
+    return key === undefined ? null : proofOfRemoval(key, peer);
   };
   const refusalReason = (peer: Opening, hasCommonSecret: boolean): RefusalReason | null => {
     const [knowsSecret, offersSecret] = [options.secrets.length > 0, peer.proofs.length > 0];

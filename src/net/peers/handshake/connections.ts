@@ -29,6 +29,7 @@ export interface ConnectionsOptions {
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
+  readonly keysOfRemoved: (monitor: MonitorId) => readonly string[] | null;
   /** A further reason to refuse a process that connects from this IP address. */
   readonly refusalOf: (peer: Identity, address: string) => RefusalReason | null;
   /** An inbound connection has sent a valid greeting. */
@@ -97,7 +98,8 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     },
     receive: ({ socket, args, rest }) => {
       const wire = wireOver(socket);
-      const callbacks = { isKnownPeer: options.isKnownPeer, onGreeted: () => options.onGreeted(socket) };
+      const { isKnownPeer, keysOfRemoved } = options;
+      const callbacks = { isKnownPeer, keysOfRemoved, onGreeted: () => options.onGreeted(socket) };
       const handshake = createAcceptingHandshake({ ...handshakeOptions(options, wire), ...callbacks });
       start(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
       wire.feed(Buffer.concat([encodeCommand([...LINK_COMMAND, args.at(-1) ?? '']), rest]));

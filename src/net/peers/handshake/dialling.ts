@@ -1,6 +1,7 @@
 // The dialler's side of the handshake.
 
 import type { MonitorId } from '../../../../sentinel/index.js';
+import { constantTimeEqual } from '../../../platform/secrets.js';
 import { commonProtocol, encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
 import {
   broken,
@@ -12,7 +13,7 @@ import {
   type HandshakeOptions,
   type HandshakeStep,
 } from './handshake.js';
-import { isProofOf, keysOf, proofOf, proofOfOpening, type Greetings } from './proof.js';
+import { isProofOf, keysOf, openingKeyOf, proofOf, proofOfOpening, proofOfRemoval, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
 export interface DiallingHandshake extends Handshake {
@@ -26,6 +27,7 @@ export function createDiallingHandshake(
 ): DiallingHandshake {
   const { secrets } = options;
   const own = ownGreeting(options, options.expected);
+  const keys = secrets.map(openingKeyOf);
   let session: { readonly greetings: Greetings; readonly secret: string | null } | null = null;
 
   const onChallenge = (text: string): HandshakeStep => {
@@ -51,18 +53,20 @@ export function createDiallingHandshake(
     if (!isProofOf('acceptor', secret, { greetings, proof })) return refuse('wrong-secret', { claimed: peer.monitor });
     return { kind: 'done', args: null, agreed: { peer, secret, keys: keysOf('dialler', secret, greetings) } };
   };
+  const isProven = (notice = ''): boolean =>
+    keys.length === 0 || keys.some((key) => constantTimeEqual(notice, proofOfRemoval(key, own)));
 
   return {
-    opening: [
-      ...LINK_COMMAND,
-      encodeGreeting({ ...own, proofs: secrets.map((secret) => proofOfOpening(secret, own)) }),
-    ],
+    opening: [...LINK_COMMAND, encodeGreeting({ ...own, proofs: keys.map((key) => proofOfOpening(key, own)) })],
     receive(args) {
       const command = parseCommand(args);
       if (command?.word === 'CHALLENGE' && session === null) return onChallenge(command.text);
       if (command?.word === 'READY' && session !== null) return onReady(command.text, session);
       if (command === null && session === null) return NOT_QUORATE;
-      return broken(command, session?.greetings.acceptor.monitor ?? null);
+      const step = broken(command, session?.greetings.acceptor.monitor ?? null);
+      const isForged =
+        step.kind === 'refused' && step.refusal.reason === 'removed-here' && !isProven(step.refusal.notice);
+      return isForged ? refuse('malformed') : step;
     },
   };
 }

@@ -53,13 +53,13 @@ export function ownGreeting(options: HandshakeOptions, peer: MonitorId): Greetin
 /** Refuses the link and sends the reason to the peer. */
 export function refuse(reason: RefusalReason, about: Partial<LinkRefusal> = {}): HandshakeStep {
   const refusal = { claimed: null, ...about, reason };
-  return { kind: 'refused', args: ['QUORATE', 'REFUSED', encodeRefusal(reason)], refusal };
+  return { kind: 'refused', args: ['QUORATE', 'REFUSED', encodeRefusal(refusal)], refusal };
 }
 
 /** Refuses a peer that has no protocol in common with this monitor, and tells it which ones this monitor has. */
 export function refuseBuild({ self, protocols }: HandshakeOptions, peer: Greeting): HandshakeStep {
   const reason = 'other-protocol';
-  const text = encodeRefusal(reason, { version: self.version, protocols });
+  const text = encodeRefusal({ reason, build: { version: self.version, protocols } });
   return {
     kind: 'refused',
     args: ['QUORATE', 'REFUSED', text],

@@ -23,24 +23,32 @@ export interface LinkKeys {
 
 const KEY_BYTES = 32;
 
-/**
- * HMAC-SHA256 of the dialler's greeting, in hex. It requires the secret, but can be replayed, so it grants no access.
- */
-export function proofOfOpening(secret: string, greeting: Greeting): string {
-  return hmac(secret, ['opening', ...fieldsOf(greeting)]);
+/** The key for the proofs of an opening: 64 hex digits. It can be kept after the secret, which it does not reveal. */
+export function openingKeyOf(secret: string): string {
+  return hmac(secret, ['opening key']);
 }
 
-/** The first secret of the dialler that this end also knows, and its index in the dialler's list; null without one. */
-export function findCommonSecret(
-  secrets: readonly string[],
+/** HMAC-SHA256 of the dialler's greeting, in hex. It can be replayed, so it grants no access. */
+export function proofOfOpening(openingKey: string, greeting: Greeting): string {
+  return hmac(openingKey, ['opening', ...fieldsOf(greeting)]);
+}
+
+/** The dialler's first secret whose opening key is in `keys`: its index in each list. Null without one. */
+export function findCommonKey(
+  keys: readonly string[],
   opening: Opening,
-): { readonly secret: string; readonly index: number } | null {
-  const own = secrets.map((secret) => ({ secret, proof: proofOfOpening(secret, opening) }));
-  for (const [index, given] of opening.proofs.entries()) {
-    const found = own.find(({ proof }) => constantTimeEqual(given, proof));
-    if (found !== undefined) return { secret: found.secret, index };
+): { readonly ours: number; readonly theirs: number } | null {
+  const expected = keys.map((key) => proofOfOpening(key, opening));
+  for (const [theirs, given] of opening.proofs.entries()) {
+    const ours = expected.findIndex((proof) => constantTimeEqual(given, proof));
+    if (ours >= 0) return { ours, theirs };
   }
   return null;
+}
+
+/** Proves to the sender of this opening, and only for its nonce, that the acceptor regards it as removed. */
+export function proofOfRemoval(openingKey: string, opening: Greeting): string {
+  return hmac(openingKey, ['removed', ...fieldsOf(opening)]);
 }
 
 /** HMAC-SHA256 over the end and both greetings: 64 hex digits. */

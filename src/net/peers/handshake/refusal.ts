@@ -20,6 +20,8 @@ export type RefusalReason =
   | 'unknown-there'
   | 'replaced-here'
   | 'replaced-there'
+  | 'removed-here'
+  | 'removed-there'
   | 'name-in-use'
   | 'wrong-direction'
   | 'malformed'
@@ -34,6 +36,8 @@ export interface LinkRefusal {
   readonly claimed: string | null;
   /** With `other-protocol`: what the other end runs. */
   readonly build?: Build | undefined;
+  /** With `removed-here` and `removed-there`: see `proofOfRemoval`. */
+  readonly notice?: string | undefined;
 }
 
 export type Build = Pick<Greeting, 'version' | 'protocols'>;
@@ -49,6 +53,8 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
   'meant-for-another': 'link refused: the peer expects a different monitor at this address',
   'replaced-here': 'link refused: another machine has replaced this one under its host name',
   'replaced-there': 'link refused: another machine has replaced the peer under its host name',
+  'removed-here': 'link refused: this host was removed, and the secret or the feature level has changed since',
+  'removed-there': 'link refused: the peer was removed, and the secret or the feature level has changed since',
   'name-in-use': 'link refused: another machine has just used the same host name',
   'wrong-direction': 'link refused: the monitor with the lower ID must initiate the connection',
   malformed: 'link refused: malformed handshake',
@@ -61,6 +67,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
 const COMPARE_ADDRESSES = 'compare monitor.address and monitor.peers on both hosts';
 const COMPARE_SECRETS = 'give both hosts the same secret_file, and reload their monitors';
 const REPLACED = 'shut the old machine down; if the new one is gone, empty the data_dir of the old one instead';
+const REMOVED = 'shut the removed host down, or reinstall Quorate there and run ts join';
 const SAME_PEERS = 'use the same peers on all hosts, or add the host to the group with ts add host';
 
 export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
@@ -71,6 +78,8 @@ export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
     'run ts rotate save on a host that works, copy its secret and password files to the other, and reload that monitor',
   'replaced-here': REPLACED,
   'replaced-there': REPLACED,
+  'removed-here': REMOVED,
+  'removed-there': REMOVED,
   'name-in-use': 'wait for one lease; if this lasts, shut down one of the two machines',
   'other-monitor': COMPARE_ADDRESSES,
   'meant-for-another': COMPARE_ADDRESSES,
@@ -89,11 +98,12 @@ const version = z.pipe(z.string().check(z.maxLength(256)), z.transform(printable
 const schema = z.object({
   reason: z.enum(REASONS),
   build: z.optional(z.object({ version, protocols: protocolsSchema })),
+  notice: z.optional(z.string()),
 });
 
 /** The reason for the other end, from that end's point of view. */
-export function encodeRefusal(reason: RefusalReason, build?: Build): string {
-  return JSON.stringify({ reason: mirrored(reason), build });
+export function encodeRefusal({ reason, build, notice }: Omit<LinkRefusal, 'claimed'>): string {
+  return JSON.stringify({ reason: mirrored(reason), build, notice });
 }
 
 /** Null if the text is malformed. */
@@ -117,6 +127,8 @@ function mirrored(reason: RefusalReason): RefusalReason {
       return 'unknown-here';
     case 'replaced-there':
       return 'replaced-here';
+    case 'removed-there':
+      return 'removed-here';
     default:
       return reason;
   }
