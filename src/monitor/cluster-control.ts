@@ -50,7 +50,7 @@ import { withPermit } from '../config/permits.js';
 import { parseJson } from '../platform/json.js';
 import { managedByHelm } from '../texts/pod-text.js';
 import { AppError } from '../platform/errors.js';
-import type { Timers } from '../platform/timers.js';
+import { pollUntil, type Timers } from '../platform/timers.js';
 import { countText } from '../platform/values/measure-text.js';
 import { isoTime } from '../platform/values/times.js';
 import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../texts/refusals.js';
@@ -109,7 +109,7 @@ export interface ClusterControllerOptions extends Resolving {
 }
 
 /** How long the response waits for the hosts to apply a revision. */
-const APPLY_TIMEOUT_MS = 5000;
+const APPLY = { timeoutMs: 5000, everyMs: 5 };
 
 export class ClusterController implements ClusterControl {
   readonly #options: ClusterControllerOptions;
@@ -130,8 +130,8 @@ export class ClusterController implements ClusterControl {
       monitor,
       name: local.nameOf(monitor),
       is_live: isLive,
-      revision: reports.of(monitor)?.revision ?? null,
-      findings: isLive ? (reports.of(monitor)?.findings ?? []) : [],
+      revision: reports.revisionOf(monitor),
+      findings: isLive ? (reports.latest.of(monitor)?.findings ?? []) : [],
     }));
   }
 
@@ -408,8 +408,8 @@ export class ClusterController implements ClusterControl {
     refuse(invalid);
     const after = local.effectiveWith(content).config;
     const ofHosts = cluster.snapshot().monitors.map(async ({ monitor, isSelf, isLive }) => {
-      const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, content) : null;
-      return (problems ?? []).map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
+      const problems = isSelf ? unallowed : isLive ? await reports.check(monitor, content).catch(() => []) : [];
+      return problems.map((problem) => `${this.#nameOf(monitor)}: ${problem}`);
     });
     const byName = [before, after].map(({ groups }) => new Map(groups.map((group) => [group.name, group])));
     const losses: string[] = [];
@@ -461,7 +461,8 @@ export class ClusterController implements ClusterControl {
 
   async #awaitHosts(revision: number): Promise<string> {
     const live = this.#options.cluster.snapshot().monitors.flatMap(({ monitor, isLive }) => (isLive ? monitor : []));
-    await this.#options.reports.awaitRevision(live, revision, APPLY_TIMEOUT_MS);
+    const { reports, timers } = this.#options;
+    await pollUntil(timers, () => live.every((host) => (reports.revisionOf(host) ?? 0) >= revision), APPLY);
     const hosts = this.hosts();
     const behind = hosts.filter((host) => (host.revision ?? 0) < revision).map(({ monitor }) => this.#nameOf(monitor));
     if (behind.length === 0)

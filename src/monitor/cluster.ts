@@ -120,7 +120,9 @@ export class Cluster {
   }
 
   formerHosts(): readonly MonitorId[] {
-    return this.#core.state.record.groupState?.former.flatMap(({ monitor }) => monitor ?? []) ?? [];
+    const { record, removedAtUnixMs, config } = this.#core.state;
+    const recorded = record.groupState?.former.flatMap(({ monitor }) => monitor ?? []) ?? [];
+    return removedAtUnixMs === null ? recorded : [...recorded, config.self];
   }
 
   snapshot(): GroupSnapshot {

@@ -26,8 +26,10 @@ import type { ProgressFile } from '../events/notifications/progress-file.js';
 import { removesFounder } from '../kubernetes/members.js';
 import { announcedHost, Pod } from '../kubernetes/pod.js';
 import { managedByHelm, POD_SECRET_HINT } from '../texts/pod-text.js';
+import { PeerChannel } from '../net/peers/channel.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
+import { openingKeysSchema, RemovalNotices } from '../net/peers/removal-notices.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import { joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import type { Cancel } from '../platform/timers.js';
@@ -55,7 +57,7 @@ import { Jobs } from './jobs/jobs.js';
 import { Joining } from './joining.js';
 import { createRequests } from './pending-requests.js';
 import { ReaderAddresses } from './reader-addresses.js';
-import { createRelays, type Relays } from './relay.js';
+import { createRelays } from './relay.js';
 import { releaseGroups } from './release-control.js';
 import { Releases } from './releases.js';
 import { RootRequests } from './root-requests.js';
@@ -102,7 +104,10 @@ export class Daemon {
   readonly #events: EventFunnel;
   readonly #host: HostController;
   readonly #controller: ClusterController;
-  readonly #relays: Relays;
+  readonly #channel: PeerChannel;
+  readonly #relayOf;
+  readonly #notices: RemovalNotices;
+  readonly #openingKeys;
   readonly #root: RootRequests;
   readonly #rotation: Rotation;
   readonly #joining: Joining;
@@ -113,15 +118,23 @@ export class Daemon {
   readonly #pod: Pod | null;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
+  #hasLinks = false;
   #hasStarted = false;
   #cancelAdmission: Cancel | null = null;
 
   constructor(options: DaemonOptions) {
     this.#options = options;
     const { file, timers } = options;
-    const send = (...given: Parameters<PeerLinks['sendOnTopic']>) => this.links.sendOnTopic(...given);
     this.#self = file.started.config.monitor;
     this.#records = new Map(options.store.records);
+    this.#channel = new PeerChannel({
+      self: this.#self,
+      // The parts publish their first reports before the links exist.
+      send: (to, message) => void (this.#hasLinks && this.links.sendOnTopic(to, message)),
+      isLinked: (peer) => this.links.isLinked(peer),
+      isHost: (peer) => this.#cluster.hosts().includes(peer),
+      timers,
+    });
     this.#requests = createRequests({ timers });
     this.#duplicates = createDuplicateIdentities(options);
     this.#cores = new CoreHost({
@@ -146,9 +159,9 @@ export class Daemon {
         this.links.noteLevel();
       },
     });
-    const problemsWith: ConstructorParameters<typeof HostReports>[0]['problemsWith'] = (content) =>
-      Object.values(this.#applier.problemsWith(content)).flat();
-    this.#reports = new HostReports({ self: this.#self, send, problemsWith, timers });
+    this.#reports = new HostReports(this.#channel, (content) =>
+      Object.values(this.#applier.problemsWith(content)).flat(),
+    );
     this.#pod = this.#createPod();
     this.addresses = this.#createAddressBook();
     this.#releases = this.#createReleases();
@@ -178,12 +191,20 @@ export class Daemon {
     this.#rotation = this.#createRotation();
     this.#joining = this.#createJoining();
     const linkedIn = (group: string) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter));
-    this.#relays = createRelays({ timers, send, linkedIn });
+    this.#relayOf = createRelays(this.#channel, linkedIn);
     this.#jobs = this.#createJobs();
     this.#readers = this.#createReaderAddresses();
     this.supervisor = this.#createSupervisor();
     this.#machines = this.#createMachines();
+    this.#notices = new RemovalNotices({
+      ...options,
+      file: join(dirname(file.started.config.stateFile), 'removal.json'),
+      onChange: () => this.#feedAll(this.#removal()),
+    });
+    this.#openingKeys = this.#channel.reports('opening-keys', openingKeysSchema);
+    this.#openingKeys.listen((_host, keys) => this.#notices.noteKeys(keys));
     this.links = this.#createLinks();
+    this.#hasLinks = true;
     this.#wanted = createWantedPeers({ links: this.links });
   }
 
@@ -203,6 +224,7 @@ export class Daemon {
   /** Call once the ports are open. Rejects if a group of this host's file cannot start. */
   async start(): Promise<void> {
     const { file, log } = this.#options;
+    this.#onSecrets();
     await this.addresses.start();
     // Imported only now, because it is the bulk of the program.
     const { GroupBuilder } = await import('./build-group.js');
@@ -212,7 +234,7 @@ export class Daemon {
       file: () => file.running().config,
       members: () => new Map([...this.#releases.unreleased(), ...this.#applier.members().servers]),
       isBusy: () => isBusy(this.#cores.liveness),
-      relayOf: (group) => this.#relays.of(group),
+      relayOf: this.#relayOf,
       onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
       onVirtualAddress: (group, { kind, text }) => {
         log.warn({ group, kind, text }, 'virtual address');
@@ -224,6 +246,7 @@ export class Daemon {
     await this.#applier.start(this.#builder);
     this.#hasStarted = true;
     this.#cluster.start();
+    if (this.#notices.removedAtUnixMs !== null) this.#cluster.feed(this.#removal());
     this.#rotation.start();
     this.#jobs.startSchedule();
     this.#pod?.start(this.supervisor);
@@ -243,7 +266,7 @@ export class Daemon {
       this.#applier.report();
       return false;
     }
-    this.links.renew();
+    this.#onSecrets();
     if (this.#hasStarted) this.#cluster.noteFile();
     this.#applier.schedule();
     return true;
@@ -265,7 +288,7 @@ export class Daemon {
     await this.#releases.close();
     await this.#events.close();
     await Promise.all([this.links.close(), this.addresses.close()]);
-    await Promise.all([this.#machines.close(), this.#joining.close()]);
+    await Promise.all([this.#machines.close(), this.#notices.close(), this.#joining.close()]);
     await this.#options.store.close();
   }
 
@@ -292,7 +315,18 @@ export class Daemon {
     return Math.round(this.#options.nowUnixMs() - this.#options.timers.nowMs());
   }
 
+  #onSecrets(): void {
+    this.#notices.noteSecrets(this.#options.credentials.secrets());
+    this.#openingKeys.publish([...this.#notices.keys]);
+    this.links.renew();
+  }
+
+  #removal(): Input {
+    return { kind: 'removed', atUnixMs: this.#notices.removedAtUnixMs };
+  }
+
   #onStarted(name: string, group: Group): void {
+    if (this.#notices.removedAtUnixMs !== null) group.feed(this.#removal());
     group.feed({ kind: 'virtualAddressWarning', text: this.#addressWarnings.get(name) ?? null });
     this.#host.notify(group);
   }
@@ -435,13 +469,12 @@ export class Daemon {
       serversOf: (group) =>
         this.#groups.get(group)?.snapshot().order ?? this.#applier.members().servers.get(group)?.map(serverId) ?? [],
       refusalOf: (host) => this.links.refusalOf(host),
-      isLinked: (host) => this.links.isLinked(host),
-      send: (to, message) => this.links.sendOnTopic(to, message),
+      channel: this.#channel,
       nameOf: (host) => this.supervisor.nameOf(host),
       hasStoredPassword: (group) =>
         this.#cluster.revision().credentials.some(({ section, name }) => section === 'groups' && name === group),
       storePassword: (group, password) => this.#controller.storePassword(group, password),
-      onSecrets: () => this.links.renew(),
+      onSecrets: () => this.#onSecrets(),
       onFindings: () => this.#applier.report(),
     });
   }
@@ -467,7 +500,7 @@ export class Daemon {
         const result = group && (await this.#builder?.release(config, group, { server, master }));
         return result ?? { isDone: false, reason: `${server} cannot be reached: ${unusable.get(entry.name)}` };
       },
-      send: (to, message) => this.links.sendOnTopic(to, message),
+      channel: this.#channel,
       onFindings: () => this.#applier.report(),
     });
   }
@@ -482,7 +515,7 @@ export class Daemon {
       isLinked: (host) => this.links.isLinked(host),
       document: () => this.#cluster.revision().document,
       resolver: this.addresses,
-      send: (to, message) => this.links.sendOnTopic(to, message),
+      channel: this.#channel,
     });
   }
 
@@ -492,7 +525,7 @@ export class Daemon {
       self: this.#self,
       groups: this.#groups,
       openMover: (group) => this.#builder?.readerMover(group),
-      send: (to, message) => this.links.sendOnTopic(to, message),
+      channel: this.#channel,
     });
   }
 
@@ -502,7 +535,7 @@ export class Daemon {
       monitor: this.#self,
       groups: this.#cluster.revision().document.groups.map(({ name }) => name),
       channels: this.#options.channels(this.config().notifications),
-      send: (to, message) => this.links.sendOnTopic(to, message),
+      channel: this.#channel,
       isBusy: () => isBusy(this.#cores.liveness),
       isLive: (group, monitor) =>
         this.#groups
@@ -514,7 +547,13 @@ export class Daemon {
 
   #createJoining(): Joining {
     const members = () => this.#applier.members();
-    return new Joining({ ...this.#options, cluster: this.#cluster, reports: this.#reports, root: this.#root, members });
+    return new Joining({
+      ...this.#options,
+      cluster: this.#cluster,
+      reports: this.#reports.latest,
+      root: this.#root,
+      members,
+    });
   }
 
   #createMachines(): Machines {
@@ -535,6 +574,7 @@ export class Daemon {
       ...credentials,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
       machines: this.#machines,
+      notices: this.#notices,
       ...(kubernetes && { hints: { 'wrong-secret': POD_SECRET_HINT } }),
       resolver: this.addresses,
       localAddress: boundAddress(this.config()),
@@ -546,29 +586,21 @@ export class Daemon {
         isLinkMessage(message)
           ? this.#cores.feed({ kind: 'received', from, message })
           : this.#feed(key, { kind: 'received', from, message }),
-      onTopicMessage: (from, message) =>
-        [
-          this.#events,
-          this.#relays,
-          this.#reports,
-          this.#rotation,
-          this.#releases,
-          this.#jobs.reports,
-          this.#readers,
-        ].forEach((part) => part.receive(from, message)),
+      onTopicMessage: (from, message) => this.#channel.receive(from, message),
+      onRefused: (peer) => this.#feedAll({ kind: 'refused', peer }),
       onContacted: (peer) => this.#feedAll({ kind: 'contacted', peer }),
       onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
         this.#peerInfo.set(peer, info);
         this.#feedAll({ kind: 'linked', peer });
-        this.#events.greet(peer);
-        this.#reports.greet(peer);
-        this.#releases.greet(peer);
-        this.#jobs.reports.greet(peer);
+        this.#channel.noteLink(peer, true);
+        this.#notices.noteLink(peer, true);
       },
       onUnlinked: (peer, reason, isClosed) => {
         log.info({ peer, reason }, 'link lost');
         this.#feedAll({ kind: 'unlinked', peer, isClosed });
+        this.#channel.noteLink(peer, false);
+        this.#notices.noteLink(peer, false);
       },
     });
   }

@@ -1,6 +1,7 @@
 // The single path for this monitor's events: assigns an ID, calls the listeners, and appends to the history, which
 // feeds the notifications.
 
+import * as z from 'zod/mini';
 import type { GroupEvent, MonitorId } from '../../sentinel/index.js';
 import { eventDocument } from '../api/event.js';
 import type { EventRemark } from '../texts/events.js';
@@ -12,7 +13,7 @@ import { EventHistory } from '../events/history/event-history.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import { createNotifier, type Notifier } from '../events/notifications/notifier.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
-import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { PeerChannel } from '../net/peers/channel.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
@@ -22,10 +23,6 @@ export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailur
   setGroups(groups: readonly string[]): void;
   readonly history: EventHistory;
   readonly notifier: Notifier;
-  /** Call when a link to `peer` is established. */
-  greet(peer: MonitorId): void;
-  /** Handles a message from another monitor's funnel. */
-  receive(from: MonitorId, message: TopicMessage): void;
   close(): Promise<void>;
 }
 
@@ -35,7 +32,7 @@ export interface EventFunnelOptions {
   readonly eventFile: EventFile;
   readonly progressFile: ProgressFile;
   readonly channels: readonly Channel[];
-  readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
+  readonly channel: PeerChannel;
   readonly isLive: (group: string, monitor: MonitorId) => boolean;
   readonly isBusy: () => boolean;
   readonly timers: Timers;
@@ -51,9 +48,9 @@ const CRASH_POINTS = new Map<GroupEvent['kind'], CrashPoint>([
 ]);
 
 export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
-  const { monitor, eventFile, progressFile, send, crash } = options;
-  const sendOn = (topic: string) => (to: MonitorId | 'all', group: string, body: unknown) =>
-    send(to, { group, topic, body });
+  const { monitor, eventFile, progressFile, channel, crash } = options;
+  const sendOn = (topic: 'events' | 'notifications') =>
+    channel.subscribe(topic, z.unknown(), (...message) => parts[topic].receive(...message));
   const withId = createEventIds(monitor);
   const history = new EventHistory({ ...options, file: eventFile, send: sendOn('events') });
   const notifier = createNotifier({
@@ -63,7 +60,8 @@ export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
     history,
     send: sendOn('notifications'),
   });
-  const parts = { events: history, notifications: notifier };
+  const parts: { events: EventHistory; notifications: Notifier } = { events: history, notifications: notifier };
+  channel.onLinked((peer) => Object.values(parts).forEach((part) => part.greet(peer)));
   const listeners = new Set<Parameters<Supervisor['listen']>[0]>();
   let crashPoints: readonly CrashPoint[] = [];
   return {
@@ -87,12 +85,6 @@ export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
     },
     simulateFailure: (points) => {
       crashPoints = points;
-    },
-    greet: (peer) => {
-      for (const part of Object.values(parts)) part.greet(peer);
-    },
-    receive: (from, { group, topic, body }) => {
-      if (topic === 'events' || topic === 'notifications') parts[topic].receive(from, group, body);
     },
     close: async () => {
       await notifier.close();

@@ -24,7 +24,7 @@ import type { RootRequests } from './root-requests.js';
 export interface JoiningOptions {
   readonly file: TrackedFile;
   readonly cluster: Pick<Cluster, 'snapshot' | 'level'>;
-  readonly reports: Pick<HostReports, 'of' | 'listen'>;
+  readonly reports: HostReports['latest'];
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
   readonly root: Pick<RootRequests, 'raiseFlag'>;

@@ -8,14 +8,12 @@ import { isDrained } from '../api/group-status.js';
 import { findLocalServer, isLinkedReplica, isMaster, isRunning } from '../api/probe.js';
 import type { GroupConfig } from '../config/config.js';
 import type { VirtualAddressMover } from '../host/virtual-address/mover.js';
-import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { PeerChannel } from '../net/peers/channel.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { createMutex } from '../platform/mutex.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { monitorSchema, textSchema } from '../platform/values/schemas.js';
 import type { Groups } from './groups.js';
-
-const TOPIC = 'readers';
 
 const ballotSchema = z.object({
   /** What the sender's own server can be to readers. */
@@ -35,9 +33,13 @@ export interface ReaderAddressesOptions {
   readonly self: MonitorId;
   readonly groups: Pick<Groups, 'settings' | 'get' | 'listen'>;
   readonly openMover: (group: GroupConfig) => VirtualAddressMover | undefined;
-  readonly send: (to: 'all', message: TopicMessage) => void;
+  readonly channel: Pick<PeerChannel, 'subscribe'>;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
+}
+
+interface ElectionOptions extends ReaderAddressesOptions {
+  readonly send: (to: 'all', group: string, ballot: Ballot) => void;
 }
 
 export class ReaderAddresses {
@@ -45,24 +47,21 @@ export class ReaderAddresses {
   readonly #inOrder = createMutex();
 
   constructor(options: ReaderAddressesOptions) {
-    options.groups.listen(({ group }) => void this.#inOrder(() => this.#reconcile(group, options)));
+    const send = options.channel.subscribe('readers', ballotSchema, (from, group, ballot) =>
+      this.#elections.get(group)?.receive(from, ballot),
+    );
+    options.groups.listen(({ group }) => void this.#inOrder(() => this.#reconcile(group, { ...options, send })));
   }
 
   of(group: string): Pick<ReaderElection, 'holder' | 'notes'> | undefined {
     return this.#elections.get(group);
   }
 
-  /** Ignores messages of other topics. */
-  receive(from: MonitorId, { group, topic, body }: TopicMessage): void {
-    const ballot = topic === TOPIC ? ballotSchema.safeParse(body).data : undefined;
-    if (ballot !== undefined) this.#elections.get(group)?.receive(from, ballot);
-  }
-
   async close(): Promise<void> {
     await this.#inOrder(() => Promise.all([...this.#elections.values()].map((election) => election.close())));
   }
 
-  async #reconcile(group: string, options: ReaderAddressesOptions): Promise<void> {
+  async #reconcile(group: string, options: ElectionOptions): Promise<void> {
     const [config, running] = [options.groups.settings(group), this.#elections.get(group)];
     const inputsOf = (each: GroupConfig | undefined) =>
       each?.readerAddresses && [each.readerAddresses, each.servers.toSorted()];
@@ -82,7 +81,7 @@ class ReaderElection {
   readonly config: GroupConfig;
   holder: MonitorId | undefined;
   notes: readonly Note[] = [];
-  readonly #options: ReaderAddressesOptions;
+  readonly #options: ElectionOptions;
   readonly #mover: VirtualAddressMover | undefined;
   readonly #ballots = new Map<MonitorId, Ballot & { readonly atMs: number }>();
   #failure: { readonly reason: string; readonly atMs: number } | null = null;
@@ -91,7 +90,7 @@ class ReaderElection {
   #cancelRound: Cancel | null;
 
   /** Listens for a round first, so that a restart does not move the addresses. */
-  constructor(options: ReaderAddressesOptions, config: GroupConfig, mover: VirtualAddressMover | undefined) {
+  constructor(options: ElectionOptions, config: GroupConfig, mover: VirtualAddressMover | undefined) {
     this.#options = options;
     this.config = config;
     this.#mover = mover;
@@ -161,7 +160,7 @@ class ReaderElection {
   }
 
   #send({ offer, choice, problem }: Ballot): void {
-    this.#options.send('all', { group: this.config.name, topic: TOPIC, body: { offer, choice, problem } });
+    this.#options.send('all', this.config.name, { offer, choice, problem });
   }
 }
 

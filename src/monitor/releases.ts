@@ -12,7 +12,7 @@ import { serversIn, type Named } from '../config/file/document.js';
 import { earlierDocuments, groupKey, groupNameOf, type Revision } from '../config/cluster/revision.js';
 import type { ReleaseResult } from '../engines/contract/engine.js';
 import { likelyEngine } from '../engines/registry.js';
-import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { PeerChannel, Reports } from '../net/peers/channel.js';
 import { errorCode, errorMessage } from '../platform/errors.js';
 import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
@@ -39,7 +39,7 @@ export interface ReleasesOptions {
   readonly onRecorded: (keys: readonly string[]) => void;
   /** `master` is the group's last one; null if that is unknown. */
   readonly release: (entry: Named, server: ServerId, master: ServerId | null) => Promise<ReleaseResult>;
-  readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
+  readonly channel: PeerChannel;
   /** Called when `findings` has changed. */
   readonly onFindings: () => void;
   readonly timers: Timers;
@@ -50,7 +50,6 @@ export interface ReleasesOptions {
 /** How long a group's failovers stay paused on a host that has missed its removal, and its release is retried. */
 export const RELEASE_PERIOD_MS = 7 * 86_400_000;
 
-const TOPIC = 'release';
 /** The delay doubles after each attempt that leaves work. */
 const RETRY_MS = { min: 50, max: 5000 };
 const MAX_PROBLEM_LENGTH = 600;
@@ -69,7 +68,7 @@ interface Release {
 export class Releases {
   readonly #options: ReleasesOptions;
   readonly #inOrder = createMutex();
-  readonly #reports = new Map<string, ReleaseReport>();
+  readonly #reports: Reports<ReleaseReport>;
   #releases: Release[];
   /** What the file says. */
   #saved: string;
@@ -82,6 +81,8 @@ export class Releases {
     this.#options = options;
     this.#releases = readReleases(options);
     this.#saved = this.#text();
+    this.#reports = options.channel.reports<ReleaseReport>('release', reportSchema);
+    this.#reports.listen((host) => void (host === options.self || this.#wake()));
   }
 
   /**
@@ -128,7 +129,7 @@ export class Releases {
   /** The progress of all hosts, by group. */
   progress(): ReadonlyMap<string, readonly ReleasedServer[]> {
     const describe = (key: string, server: ServerId): ReleasedServer => {
-      const results = [...this.#reports.values()]
+      const results = [...this.#reports.byHost().values()]
         .flatMap(({ records }) => records.flatMap((record) => (record.key === key ? record.results : [])))
         .filter((result) => result.server === server);
       const found = results.find(({ isReleased }) => isReleased) ?? results[0];
@@ -145,19 +146,6 @@ export class Releases {
         problem === null ? [] : { kind: 'release-unfinished', text: `${entry.name} is not released yet: ${problem}` },
       ),
     );
-  }
-
-  greet(peer: MonitorId | 'all'): void {
-    const body = this.#reports.get(this.#options.self);
-    if (body !== undefined) this.#options.send(peer, { group: CLUSTER, topic: TOPIC, body });
-  }
-
-  /** Ignores messages of other topics. */
-  receive(from: MonitorId, { topic, body }: TopicMessage): void {
-    const report = topic === TOPIC ? reportSchema.safeParse(body).data : undefined;
-    if (report === undefined) return;
-    this.#reports.set(from, report);
-    this.#wake();
   }
 
   close(): Promise<void> {
@@ -214,7 +202,7 @@ export class Releases {
 
   /** Saves the records, and reports them. False if the disk has failed. */
   async #record(revision: number): Promise<boolean> {
-    const { self, file, fs, groupStateOf, onRecorded } = this.#options;
+    const { file, fs, groupStateOf, onRecorded } = this.#options;
     const fresh = this.#releases.filter(({ isRecorded }) => !isRecorded);
     for (const { record } of fresh) record.last = lastStateOf(groupStateOf(record.key));
     const text = this.#text();
@@ -227,16 +215,13 @@ export class Releases {
     this.#saved = text;
     for (const release of fresh) release.isRecorded = true;
     if (fresh.length > 0) onRecorded(fresh.map(keyOf));
-    const report = { revision, records: structuredClone(this.#releases.map(({ record }) => record)) };
-    if (isDeepStrictEqual(report, this.#reports.get(self))) return true;
-    this.#reports.set(self, report);
-    this.greet('all');
+    this.#reports.publish({ revision, records: structuredClone(this.#releases.map(({ record }) => record)) });
     return true;
   }
 
   async #attempt({ entry, record }: Release): Promise<void> {
     const { hosts, release, log } = this.#options;
-    const final = finalStateOf(record, this.#reports, hosts());
+    const final = finalStateOf(record, this.#reports.byHost(), hosts());
     for (const result of openIn(record)) {
       const { server } = result;
       if (final === null) {

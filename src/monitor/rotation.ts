@@ -4,23 +4,22 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
-import { CLUSTER, hostOf, type MonitorId } from '../../sentinel/index.js';
+import { hostOf, type MonitorId } from '../../sentinel/index.js';
 import type { HostFinding } from '../api/config.js';
 import { REQUESTED_STEPS, type RotationDocument, type RotationRequest } from '../api/rotation.js';
-import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { Caller, PeerChannel } from '../net/peers/channel.js';
 import type { LinkFailure } from '../net/peers/peer.js';
-import { AppError, ERROR_CODES, errorMessage } from '../platform/errors.js';
+import { AppError } from '../platform/errors.js';
 import { createMutex } from '../platform/mutex.js';
 import { seal } from '../platform/seal.js';
 import { whyNotRotatable } from '../platform/secrets.js';
-import { within, type Cancel, type Timers } from '../platform/timers.js';
+import type { Cancel, Timers } from '../platform/timers.js';
 import { credentialText, rotateCommand, stepText } from '../texts/rotation-text.js';
 import { RotationSteps, type RotationStepsOptions } from './rotation-steps.js';
 
 export interface RotationOptions extends RotationStepsOptions {
   readonly refusalOf: (host: MonitorId) => LinkFailure | null;
-  readonly isLinked: (host: MonitorId) => boolean;
-  readonly send: (to: MonitorId, message: TopicMessage) => void;
+  readonly channel: PeerChannel;
   readonly nameOf: (host: MonitorId) => string | null;
   /** Replaces the password that the cluster holds for the group, if it holds one. */
   readonly storePassword: (group: string, password: string) => Promise<void>;
@@ -29,9 +28,6 @@ export interface RotationOptions extends RotationStepsOptions {
   readonly timers: Timers;
 }
 
-const TOPIC = 'rotation';
-/** An order is repeated, because one that is sent while a link is being replaced can be lost. */
-const ASK = { attempts: 4, timeoutMs: 3000 };
 const POLL_MS = 2000;
 
 /** What follows `add` for each requested step. */
@@ -52,28 +48,27 @@ const stateSchema = z.object({
   /** The value that it is rotating to. Otherwise the one in use, which only its own monitor is told. */
   sealed: z.optional(z.string()),
 });
-const replySchema = z.object({
-  problem: z.optional(z.object({ code: z.enum(ERROR_CODES), text: z.string() })),
-  /** Only for `check`, and only if the host needs the credential. */
-  state: z.optional(stateSchema),
-});
-const messageSchema = z.object({ id: z.string(), order: z.optional(orderSchema), reply: z.optional(replySchema) });
+/** The reply is null unless the order is `check`, and the host needs the credential. */
+const ORDER = { name: 'rotate', request: orderSchema, reply: z.nullable(stateSchema), timeoutMs: 12_000 };
 
 type Order = z.output<typeof orderSchema>;
-type Reply = z.output<typeof replySchema>;
+type Reply = z.output<typeof stateSchema> | null;
 type HostState = z.output<typeof stateSchema> & { readonly host: MonitorId };
 
 export class Rotation {
   readonly #options: RotationOptions;
   readonly #steps: RotationSteps;
   readonly #inOrder = createMutex();
-  readonly #waiting = new Map<string, { readonly host: MonitorId; readonly resolve: (reply: Reply) => void }>();
+  readonly #order: Caller<Order, Reply>;
   #findings: readonly HostFinding[] = [];
   #cancelPoll: Cancel = () => undefined;
 
   constructor(options: RotationOptions) {
     this.#options = options;
     this.#steps = new RotationSteps(options);
+    this.#order = options.channel.serve(ORDER, (order) =>
+      this.#inOrder(() => this.#execute(order)).finally(() => this.#refreshFindings()),
+    );
   }
 
   /** Keeps `findings` current. */
@@ -111,15 +106,6 @@ export class Rotation {
     return { ...document, text: stepText(group, step) };
   }
 
-  /** Ignores messages of other topics, and those of former hosts. */
-  receive(from: MonitorId, { topic, body }: TopicMessage): void {
-    const isHeard = topic === TOPIC && this.#options.hosts().includes(from);
-    const { id, order, reply } = (isHeard ? messageSchema.safeParse(body).data : null) ?? {};
-    if (id === undefined) return;
-    if (order !== undefined) void this.#obey(order).then((own) => this.#send(from, { id, reply: own }));
-    if (reply !== undefined && this.#waiting.get(id)?.host === from) this.#waiting.get(id)?.resolve(reply);
-  }
-
   /** The hosts that need the credential, sorted. */
   async #checkHosts(group: string | null): Promise<readonly HostState[]> {
     const order = { step: 'check', group, publicKey: this.#options.credentials.publicKey } as const;
@@ -127,8 +113,8 @@ export class Rotation {
       .hosts()
       .toSorted()
       .map(async (host) => {
-        const { state } = await this.#ask(host, order);
-        return state === undefined ? [] : { host, ...state };
+        const state = await this.#ask(host, order);
+        return state === null ? [] : { host, ...state };
       });
     const states = (await Promise.all(asked)).flat();
     if (states.every(({ user }) => user === states[0]?.user)) return states;
@@ -170,57 +156,33 @@ export class Rotation {
   }
 
   /** Rejects with the host's problem, or if it does not respond. */
-  async #ask(host: MonitorId, order: Order): Promise<Reply> {
-    const { self, nameOf } = this.#options;
-    const reply = await (host === self ? this.#obey(order) : this.#askPeer(host, order));
-    const name = nameOf(host) ?? hostOf(host);
-    const refusal = reply === null ? this.#options.refusalOf(host) : null;
-    if (refusal !== null) {
-      throw new AppError(
-        'E_NOT_READY',
-        `a rotation needs every host, and the link to ${name} is refused: ${refusal.problem}`,
-        {
-          hint: `To fix this, ${refusal.hint}. Then repeat the command.`,
-        },
-      );
-    }
-    if (reply === null) {
-      throw new AppError('E_NOT_READY', `a rotation needs every host, and the monitor on ${name} is unreachable`, {
-        hint: `Start it, and repeat the command. If the host is lost for good, first run: ts remove host ${hostOf(host)}`,
-      });
-    }
-    if (reply.problem === undefined) return reply;
-    throw new AppError(reply.problem.code, `on ${name}, ${reply.problem.text}`, {
-      hint: 'Fix this, and repeat the command. No host is locked out in the meantime.',
+  #ask(host: MonitorId, order: Order): Promise<Reply> {
+    const { nameOf, refusalOf } = this.#options;
+    return this.#order(host, order).catch((cause: unknown) => {
+      if (!(cause instanceof AppError)) throw cause;
+      const [name, refusal] = [nameOf(host) ?? hostOf(host), refusalOf(host)];
+      if (cause.code !== 'E_UNREACHABLE') {
+        const hint = 'Fix this, and repeat the command. No host is locked out in the meantime.';
+        throw new AppError(cause.code, `on ${name}, ${cause.message}`, { hint, cause });
+      }
+      const [problem, hint] =
+        refusal === null
+          ? [
+              `the monitor on ${name} is unreachable`,
+              `Start it, and repeat the command. If the host is lost for good, first run: ts remove host ${hostOf(host)}`,
+            ]
+          : [
+              `the link to ${name} is refused: ${refusal.problem}`,
+              `To fix this, ${refusal.hint}. Then repeat the command.`,
+            ];
+      throw new AppError('E_NOT_READY', `a rotation needs every host, and ${problem}`, { hint, cause });
     });
-  }
-
-  async #askPeer(host: MonitorId, order: Order): Promise<Reply | null> {
-    const { isLinked, timers } = this.#options;
-    const id = randomBytes(8).toString('hex');
-    const work = new Promise<Reply | null>((resolve) => this.#waiting.set(id, { host, resolve }));
-    let reply: Reply | null = null;
-    for (let attempt = 0; attempt < ASK.attempts && reply === null && isLinked(host); attempt += 1) {
-      this.#send(host, { id, order });
-      reply = await within({ timers, timeoutMs: ASK.timeoutMs, work, onTimeout: () => null });
-    }
-    this.#waiting.delete(id);
-    return reply;
-  }
-
-  /** Never rejects. */
-  #obey(order: Order): Promise<Reply> {
-    return this.#inOrder(() => this.#execute(order))
-      .catch((error: unknown): Reply => {
-        return { problem: { code: error instanceof AppError ? error.code : 'E_INTERNAL', text: errorMessage(error) } };
-      })
-      .finally(() => this.#refreshFindings());
   }
 
   async #execute(order: Order): Promise<Reply> {
     if (order.step === 'check') {
       const found = await this.#steps.check(order.group);
-      if (found === null) return {};
+      if (found === null) return null;
       const { number = 0, step = 'finish', next = '' } = found.entry ?? {};
       const value =
         step !== 'finish'
@@ -229,11 +191,11 @@ export class Rotation {
             ? found.inForce[0]
             : undefined;
       const sealed = value === undefined ? undefined : this.#seal(value, order.publicKey);
-      return { state: { publicKey: this.#options.credentials.publicKey, user: found.user, number, step, sealed } };
+      return { publicKey: this.#options.credentials.publicKey, user: found.user, number, step, sealed };
     }
     if (order.step !== 'add') await this.#steps.advance(order, order.step);
     else await this.#steps.add({ group: order.group, number: order.number, next: this.#unseal(order.sealed) });
-    return {};
+    return null;
   }
 
   #seal(value: string, publicKey: string): string {
@@ -251,9 +213,5 @@ export class Rotation {
     if (isDeepStrictEqual(findings, this.#findings)) return;
     this.#findings = findings;
     this.#options.onFindings();
-  }
-
-  #send(to: MonitorId, body: object): void {
-    this.#options.send(to, { group: CLUSTER, topic: TOPIC, body });
   }
 }

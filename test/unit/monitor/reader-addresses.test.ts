@@ -31,7 +31,7 @@ describe('the reader address of a group with a fixed master', () => {
       timers,
       nowUnixMs: Date.now,
       openMover: () => undefined,
-      send: () => undefined,
+      channel: { subscribe: () => () => undefined },
     });
     await settle();
     timers.advance(1000);

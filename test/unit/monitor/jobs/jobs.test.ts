@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { Jobs, type JobGroup } from '../../../../src/monitor/jobs/jobs.js';
+import { PeerChannel } from '../../../../src/net/peers/channel.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { listLog } from '../../../kit/list-log.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
@@ -30,7 +31,13 @@ describe('the job schedule of a monitor that has just started', () => {
       groups: { configs: () => groups, settings: () => groups[0], get: () => group },
       hosts: () => HOSTS,
       isLinked: () => true,
-      send: () => undefined,
+      channel: new PeerChannel({
+        self: sampleSnapshot().self,
+        send: () => undefined,
+        isLinked: () => true,
+        isHost: () => true,
+        timers,
+      }),
       document: () => ({ hosts: HOSTS, groups: [] }),
       resolver: { self, localAddress: () => null, addressesOf: () => [], find: async () => null },
       runId: 'second',
