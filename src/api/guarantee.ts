@@ -1,4 +1,4 @@
-// Whether a guarantee is in force for a group, within the status resource. src/monitor/guarantees.ts decides that.
+// Whether a guarantee is in force for a group, within the status resource. src/monitor/groups/guarantees.ts decides that.
 
 import * as z from 'zod/mini';
 import { documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';

@@ -37,31 +37,31 @@ import { LEVELS } from '../platform/version.js';
 import type { Store } from '../store/store.js';
 import { remarkOn } from '../texts/events.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
-import type { GroupBuilder } from './build-group.js';
-import { Applier } from './applier.js';
-import { ClusterController } from './cluster-control.js';
-import { Cluster } from './cluster.js';
-import { guaranteesOf } from './guarantees.js';
-import { HostReports } from './host-reports.js';
-import { CoreHost } from './core-host.js';
-import type { CoreLoopOptions } from './core-loop.js';
+import type { GroupBuilder } from './groups/build-group.js';
+import { Applier } from './cluster/applier.js';
+import { ClusterController } from './cluster/cluster-control.js';
+import { Cluster } from './cluster/cluster.js';
+import { guaranteesOf } from './groups/guarantees.js';
+import { HostReports } from './cluster/host-reports.js';
+import { CoreHost } from './core/core-host.js';
+import type { CoreLoopOptions } from './core/core-loop.js';
 import type { Credentials } from './credentials.js';
-import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
+import { createDuplicateIdentities, type DuplicateIdentities } from './cluster/duplicate-identity.js';
 import type { Environment } from './environment.js';
-import { createEventFunnel, type EventFunnel } from './event-funnel.js';
-import type { Group, Stop } from './group.js';
-import { Groups } from './groups.js';
-import { HostController } from './host-control.js';
-import type { TrackedFile } from './host-file.js';
+import { createEventFunnel, type EventFunnel } from './events/event-funnel.js';
+import type { Group, Stop } from './groups/group.js';
+import { Groups } from './groups/groups.js';
+import { HostController } from './drain/host-control.js';
+import type { TrackedFile } from './cluster/host-file.js';
 import { Jobs } from './jobs/jobs.js';
-import { Joining } from './joining.js';
-import { createRequests } from './pending-requests.js';
-import { ReaderAddresses } from './reader-addresses.js';
-import { createRelays } from './relay.js';
-import { releaseGroups } from './release-control.js';
-import { Releases } from './releases.js';
-import { RootRequests } from './root-requests.js';
-import { Rotation } from './rotation.js';
+import { Joining } from './cluster/joining.js';
+import { createRequests } from './core/pending-requests.js';
+import { ReaderAddresses } from './groups/reader-addresses.js';
+import { createRelays } from './groups/relay.js';
+import { releaseGroups } from './release/release-control.js';
+import { Releases } from './release/releases.js';
+import { RootRequests } from './cluster/root-requests.js';
+import { Rotation } from './rotation/rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
 import { ADDRESS_BOOK_NAME, boundAddress } from '../platform/endpoint/resolver.js';
 
@@ -227,7 +227,7 @@ export class Daemon {
     this.#onSecrets();
     await this.addresses.start();
     // Imported only now, because it is the bulk of the program.
-    const { GroupBuilder } = await import('./build-group.js');
+    const { GroupBuilder } = await import('./groups/build-group.js');
     this.#builder = new GroupBuilder({
       ...this.#options,
       resolver: this.addresses,

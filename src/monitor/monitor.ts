@@ -10,8 +10,8 @@ import { openStore } from '../store/store.js';
 import { createCredentials } from './credentials.js';
 import { Daemon } from './daemon.js';
 import type { Environment } from './environment.js';
-import type { Stop } from './group.js';
-import type { TrackedFile } from './host-file.js';
+import type { Stop } from './groups/group.js';
+import type { TrackedFile } from './cluster/host-file.js';
 import { createMonitorPorts } from './open-ports.js';
 
 export interface MonitorOptions extends Environment {

@@ -13,10 +13,10 @@ import type { MonitorConfig } from '../config/config.js';
 import type { Credentials } from './credentials.js';
 import type { Daemon } from './daemon.js';
 import type { Environment } from './environment.js';
-import { logEvents } from './event-log.js';
-import { putFailoverFirst } from './failover-first.js';
+import { logEvents } from './events/event-log.js';
+import { putFailoverFirst } from './core/failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
-import { cacheSnapshots } from './snapshot-cache.js';
+import { cacheSnapshots } from './groups/snapshot-cache.js';
 import { RespServer } from '../ports/resp/server.js';
 import { TlsAcceptor } from '../net/tls/acceptor.js';
 

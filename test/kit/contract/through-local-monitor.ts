@@ -12,7 +12,7 @@ import {
 } from '../../../sentinel/index.js';
 import { coreHostOf } from '../monitor/core-host.js';
 import { idleFencer } from '../monitor/idle-fencer.js';
-import { LedGroup } from '../../../src/monitor/group.js';
+import { LedGroup } from '../../../src/monitor/groups/group.js';
 import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';

@@ -1,6 +1,6 @@
 // The shared part of a monitor, for tests that run one group on their own.
 
-import { CoreHost, type CoreHostOptions } from '../../../src/monitor/core-host.js';
+import { CoreHost, type CoreHostOptions } from '../../../src/monitor/core/core-host.js';
 import type { Timers } from '../../../src/platform/timers.js';
 
 export function coreHostOf(timers: Timers, send: CoreHostOptions['send'] = () => undefined): CoreHost {

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
 import { readHostFile } from '../../../src/config/read.js';
-import { TrackedFile } from '../../../src/monitor/host-file.js';
+import { TrackedFile } from '../../../src/monitor/cluster/host-file.js';
 import { openMonitor } from '../../../src/monitor/monitor.js';
 import { systemEnvironment } from '../../../src/monitor/system-environment.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';

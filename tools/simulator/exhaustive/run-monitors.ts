@@ -55,7 +55,7 @@ export function feed(world: SmallWorld, monitor: SmallMonitor, input: Input): vo
   flush(world, monitor);
 }
 
-/** Like src/monitor/core-host.ts. */
+/** Like src/monitor/core/core-host.ts. */
 function stepLinks(world: SmallWorld, monitor: SmallMonitor, input: LivenessInput | null): void {
   const { state } = monitor;
   if (state === null) return;

@@ -127,7 +127,7 @@ export function isAwake(host: Host): boolean {
   return host.state !== null && host.inbox === null;
 }
 
-/** As in src/monitor/run-queue.ts. */
+/** As in src/monitor/core/run-queue.ts. */
 const WAIT_MEMORY_MS = 1000;
 
 /** How long the group's steps have recently had to wait, on the host's clock. */

@@ -13,7 +13,7 @@ import {
   type Message,
   type MonitorId,
 } from '../../../sentinel/index.js';
-import { withFetchedAncestry } from '../../../src/monitor/gather-writes.js';
+import { withFetchedAncestry } from '../../../src/monitor/groups/gather-writes.js';
 import { worldTime, type Host } from '../model/host.js';
 import { commonOffset } from '../model/lineage.js';
 import { perform, SUPERSEDED, type ModelAction, type ModelServer } from '../model/model-server.js';
@@ -127,7 +127,7 @@ export function act(host: Host, action: ModelAction, context: EffectContext, req
 }
 
 /**
- * Models `fetchWrites` of src/monitor/gather-writes.ts. As in Redis, the source first becomes a fenced master.
+ * Models `fetchWrites` of src/monitor/groups/gather-writes.ts. As in Redis, the source first becomes a fenced master.
  *
  * @returns the position of the source; null if it does not respond
  */

@@ -395,7 +395,7 @@ export class Processes {
     });
   }
 
-  /** Like src/monitor/core-host.ts. */
+  /** Like src/monitor/core/core-host.ts. */
   #stepLinks(host: Host, input: LivenessInput | null): void {
     const { state } = host;
     if (state === null) return;
@@ -477,7 +477,7 @@ export class Processes {
   }
 }
 
-/** When a backlog ends. As in src/monitor/run-queue.ts, the end of the lease moves the group to the front. */
+/** When a backlog ends. As in src/monitor/core/run-queue.ts, the end of the lease moves the group to the front. */
 function turnAtMs(host: Host, state: State): number {
   return Math.min(host.wait.untilMs, worldTime(host, fenceDeadline(state)));
 }

@@ -58,7 +58,7 @@ export interface WitnessCheck {
 }
 
 /**
- * Models one round of src/monitor/gather-writes.ts: the successor fetches the writes of each witness whose position is
+ * Models one round of src/monitor/groups/gather-writes.ts: the successor fetches the writes of each witness whose position is
  * final. The model compares the actual streams rather than the reported positions.
  */
 export function gatherWrites(check: WitnessCheck): void {
