@@ -5,6 +5,7 @@ import type { MonitorId } from '../../sentinel/index.js';
 import type { AccessChange } from '../config/cluster/access.js';
 import { differenceSchema, historyEntrySchema } from '../config/cluster/history-schema.js';
 import type { Permit } from '../config/permits.js';
+import type { Consent } from './consent.js';
 import { boolean, documentSchema, number, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
 export const HOST_FINDING_KINDS = [
@@ -84,15 +85,6 @@ export const configChangeDocumentSchema = documentSchema(() => ({
   text: string,
 }));
 export type ConfigChangeDocument = Infer<typeof configChangeDocumentSchema>;
-
-/** What the operator has accepted in advance. */
-export interface Consent {
-  /** Accepts a change that would stop writes or end a guarantee. */
-  readonly isForced: boolean;
-  /** Confirms a change that weakens durability, fencing or backups, or that discards data. */
-  readonly isConfirmed: boolean;
-  readonly isDryRun: boolean;
-}
 
 /** A request to replace the cluster configuration. */
 export interface ConfigRequest extends Consent {

@@ -65,7 +65,8 @@ export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixM
   const { group, epoch, version, self, master } = snapshot;
   const { host } = splitAddress(from);
   const operator = operatorText(user ?? 'an unknown user', key, host);
-  const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
+  const result =
+    outcome === 'done' || outcome === 'submitted' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
   return {
     id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),
     group,

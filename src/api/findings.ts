@@ -10,11 +10,12 @@ import { podAdvice } from '../texts/pod-text.js';
 import type { ClusterView, GroupView, HostView } from './cluster-view.js';
 import type { FactDocument } from './fact.js';
 import { isServing } from './group-status.js';
+import { operationText, progressText } from './operation.js';
 import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, `backup`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `operation`, `backup`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -34,6 +35,7 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   (cluster) => hostFiles(cluster).filter(isShortage),
   unhealthyGroups,
   drainedHosts,
+  operations,
   pauses,
   otherNotes,
   backupProblems,
@@ -227,6 +229,17 @@ function drainedHosts({ hosts, supervisor }: ClusterView): readonly Finding[] {
       advice: `${isPod ? 'If you have drained it' : 'When finished'}: ts undrain ${host}`,
       groups: namesOf(groups),
     }));
+}
+
+/** What an operation does to a group has its own finding. */
+function operations({ supervisor }: ClusterView): readonly Finding[] {
+  return supervisor.operations.pending().map((operation) => ({
+    kind: 'operation',
+    severity: operation.state === 'undoing' ? 'warning' : 'notice',
+    text: `O${operationText(operation).slice(1)} ${progressText(operation)}.`,
+    advice: `To follow it: ts operation show ${operation.id} --follow`,
+    groups: operation.group === null ? [] : [operation.group],
+  }));
 }
 
 function pauses({ groups }: ClusterView): readonly Finding[] {

@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import type { GroupSnapshot, ServerOutlook, MonitorSnapshot } from '../../sentinel/index.js';
 import { compareAddresses } from '../platform/endpoint/address-order.js';
 import { shownAddresses } from '../platform/endpoint/host-port.js';
+import { AppError } from '../platform/errors.js';
 import { isoTime, toSeconds } from '../platform/values/times.js';
 import { groupToName, withGroup } from '../texts/advice.js';
 import { noteText } from '../texts/notes.js';
@@ -310,4 +311,8 @@ export function createGroupDocuments(options: {
 /** Whether only the monitor of a fixed master counts. */
 export function hasSoleVoter(group: GroupDocument): boolean {
   return !isWatched(group) && group.monitors.length === 2 && group.majority === 1;
+}
+
+export function requireQuorum({ group, has_quorum }: GroupDocument): void {
+  if (!has_quorum) throw new AppError('E_NO_QUORUM', `${group} has no quorum`, { hint: 'See ts check quorum.' });
 }

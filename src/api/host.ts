@@ -3,6 +3,7 @@
 import * as z from 'zod/mini';
 import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../sentinel/index.js';
 import { groupToName, withGroup } from '../texts/advice.js';
+import { abridged, drainText } from '../texts/maintenance-text.js';
 import { isDrained, isServing } from './group-status.js';
 import { boolean, documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 
@@ -97,4 +98,28 @@ export function serversBlocker(snapshot: GroupSnapshot, minServers: number): str
 
 function leftText(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'} would be left`;
+}
+
+export function hasNoBlocker({ groups }: HostDocument): boolean {
+  return groups.every(({ blocker }) => blocker === null);
+}
+
+/** Whether the host is safe to restart, as sentences. The last one is the verdict. */
+export function verdictOf(host: string, found: HostDocument): readonly string[] {
+  const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
+  if (found.is_safe)
+    return [...owner, `${host} is safe to restart.${found.is_drained ? ` Afterwards, run: ts undrain ${host}` : ''}`];
+  // Blockers come first, because a long list is cut off.
+  const lines = [
+    ...found.groups.flatMap(({ group, blocker }) =>
+      blocker === null ? [] : `${group} depends on this host: ${blocker}.`,
+    ),
+    ...found.groups.flatMap(({ group, needs_drain, blocker }) =>
+      blocker === null && needs_drain ? `${group} is still active on this host.` : [],
+    ),
+  ];
+  const advice = hasNoBlocker(found)
+    ? `Run ts drain ${host} first.`
+    : 'Fix the problems that ts show server reports first.';
+  return [...owner, ...abridged(lines), `${host} is NOT safe to restart. ${advice}`];
 }

@@ -3,19 +3,14 @@
 import * as z from 'zod/mini';
 import { boolean, documentSchema, string, numberOrNull, type Infer } from './schema.js';
 
-export const REQUESTED_JOBS = [
-  'backup',
-  'verify',
-  'configuration',
-  'prepare',
-  'save',
-  'load',
-  'reinit',
-  'restart',
-] as const;
+/** The jobs that a client may start. */
+export const REQUESTED_JOBS = ['backup', 'verify', 'configuration'] as const;
+
+/** The others are steps of operations. */
+export const JOBS = [...REQUESTED_JOBS, 'prepare', 'save', 'load', 'reinit', 'restart'] as const;
 
 export interface JobRequest {
-  readonly kind: (typeof REQUESTED_JOBS)[number];
+  readonly kind: (typeof JOBS)[number];
   readonly backup?: string | undefined;
   readonly force?: boolean | undefined;
   readonly dry_run?: boolean | undefined;

@@ -10,7 +10,6 @@ import type {
   ServerId,
 } from '../../sentinel/index.js';
 import type { Caution, MasterChange } from '../engines/contract/engine.js';
-import type { MemberChange } from '../engines/contract/members.js';
 import type { FenceAttempt } from '../host/fence/method.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
@@ -28,6 +27,7 @@ import type {
   HostChange,
   RevisionRequest,
 } from './config.js';
+import type { Consent } from './consent.js';
 import type { ReportedEvent } from './event-id.js';
 import type { EventDocument } from './event.js';
 import type { GuaranteeDocument } from './guarantee.js';
@@ -35,8 +35,7 @@ import type { HostDocument } from './host.js';
 import type { JobDocument, JobRequest } from './job.js';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
-import type { ReleaseDocument, ReleaseRequest } from './release.js';
-import type { RotationDocument, RotationRequest } from './rotation.js';
+import type { OperationDocument, OperationRequest, OperationsDocument, SubmissionDocument } from './operation.js';
 import type { UpgradeDocument } from './upgrade.js';
 
 /** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
@@ -80,16 +79,9 @@ export interface Supervisor {
   readonly cluster: ClusterControl;
   readonly joining: JoinControl;
   readonly jobs: JobRunner;
-  /**
-   * Takes all hosts through the steps of a rotation.
-   * @throws AppError E_NOT_READY, E_NOT_ELIGIBLE, E_CONFLICT, E_USAGE, or E_BUSY if a later attempt may succeed
-   */
-  rotate(request: RotationRequest): Promise<RotationDocument>;
-  /**
-   * Removes groups from the cluster, and waits some seconds for the hosts to release their servers.
-   * @throws AppError E_UNKNOWN_GROUP, E_NOT_READY, or like `ClusterControl.apply`
-   */
-  release(request: ReleaseRequest): Promise<ReleaseDocument>;
+  readonly operations: OperationControl;
+  /** Rejects with AppError E_UNCONFIRMED or E_UNAUTHORIZED if the change is a switchover that would discard something. */
+  judgeSwitchover(group: string, change: PreviewedChange, consent: Consent): Promise<void>;
   /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** Subscribes to the groups that this monitor adds, removes or reconfigures. Returns the unsubscribe function. */
@@ -112,6 +104,20 @@ export interface Supervisor {
   /** The state of the virtual addresses on this host; undefined if the group is not running. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
   statistics(group: string): GroupStatistics | undefined;
+}
+
+/** The methods throw AppError. A change fails with E_NO_QUORUM, or with E_TIMEOUT if its outcome is unknown. */
+export interface OperationControl {
+  list(): OperationsDocument;
+  /** Those that have not ended. Cheap if there are none. */
+  pending(): readonly OperationDocument[];
+  find(id: number): OperationDocument;
+  /** Resolves when a majority has stored the operation. E_LOCKED names the one that is in progress. */
+  submit(request: OperationRequest, by: string, consent: Consent): Promise<SubmissionDocument>;
+  /** Resolves when a majority has stored the cancellation, which is before the operation has ended. */
+  cancel(id: number, by: string, consent: Consent): Promise<OperationDocument>;
+  /** Reports the result of the command for which `step` waits. Does nothing if the operation has left that step. */
+  continue(id: number, step: number, problem: string | null): Promise<OperationDocument>;
 }
 
 /** Runs one job at a time for each group on this host. */
@@ -170,19 +176,12 @@ export interface ClusterControl {
   changeHosts(change: HostChange): Promise<Answer>;
 }
 
-/** Prepares this host for a restart. No method rejects, except `mark` if the disk fails. */
+/** Prepares this host for a restart. */
 export interface HostControl {
   /** The effect that a restart would have on each group. */
   check(): HostDocument;
-  /** Sets or clears the drain mark in all groups. Resolves once it is persisted. */
+  /** Sets or clears the drain mark in all groups. Resolves once it is persisted, and rejects if the disk fails. */
   mark(isDrained: boolean, claim: DrainClaim): Promise<void>;
-  /** Moves what this host leads in the group to other hosts. In a led group, `order` selects the successor. */
-  drain(group: string, claim: DrainClaim, order?: readonly ServerId[] | null): Promise<Answer>;
-  undrain(group: string, claim: DrainClaim): Promise<Answer>;
-  /** Asks a watched cluster to spread its leaders across its nodes. */
-  rebalance(group: string): Promise<Answer>;
-  /** Changes the members of a watched cluster. E_BUSY names the step in progress: repeat the request. */
-  changeMembers(group: string, change: MemberChange, isDryRun: boolean): Promise<Answer>;
 }
 
 /** If another owner has drained the host, an unforced request rejects with AppError E_NOT_OWNER. */

@@ -40,8 +40,7 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
     const command = addCommand(program, definition);
     command.action(async () => {
       const options = command.opts();
-      const isImmediate = options['at'] === undefined && options['dryRun'] !== true;
-      if (definition.isChange === true && isImmediate) io.setInterruptMessage?.(CHANGE_INTERRUPTED);
+      if (definition.isChange === true && options['dryRun'] !== true) io.setInterruptMessage?.(CHANGE_INTERRUPTED);
       try {
         onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
       } catch (error) {

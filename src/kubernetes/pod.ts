@@ -103,7 +103,7 @@ export class Pod {
       baseRevision: revision,
       isForced: false,
       // Helm has nobody to ask, and its values are the only source.
-      isConfirmed: true,
+      confirmation: true,
       isDryRun: false,
     });
   }

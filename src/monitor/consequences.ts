@@ -2,10 +2,18 @@
 // durability, fencing or backups, or discards data, and needs a confirmation. Each is one sentence.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hostOf, votesNeeded, type GroupSnapshot, type ProbeResult, type ServerId } from '../../sentinel/index.js';
-import type { Consent } from '../api/config.js';
+import {
+  hostOf,
+  votesNeeded,
+  type GroupSnapshot,
+  type PreviewedChange,
+  type ProbeResult,
+  type ServerId,
+} from '../../sentinel/index.js';
+import { questionDigest, type Consent } from '../api/consent.js';
 import { isServing } from '../api/group-status.js';
 import { GUARANTEE_TITLES, type Guarantee } from '../api/guarantee.js';
+import type { Supervisor } from '../api/supervisor.js';
 import { virtualAddressText, type GroupConfig } from '../config/config.js';
 import { DEFAULT_BACKUP_SETTINGS } from '../config/file/schema.js';
 import { minServers } from '../config/min-servers.js';
@@ -21,20 +29,41 @@ export interface Consequences {
 }
 
 /**
- * Returns all consequences. A dry run needs no confirmation.
- * @throws AppError E_UNSAFE or E_UNCONFIRMED, with one line for each
+ * Returns all consequences. Any loss needs the role admin. A dry run needs no confirmation.
+ * @param details further lines for the question, such as the plan of an operation
+ * @throws AppError E_UNAUTHORIZED, or E_UNSAFE or E_UNCONFIRMED with one line for each
  */
-export function requireConsent({ risks, losses }: Consequences, consent: Consent): readonly string[] {
-  const isUnconfirmed = losses.length > 0 && !consent.isConfirmed && !consent.isDryRun;
-  if (risks.length > 0 && !consent.isForced) {
+export function requireConsent(
+  { risks, losses }: Consequences,
+  consent: Consent,
+  details: readonly string[] = [],
+): readonly string[] {
+  const { confirmation, isForced, isDryRun } = consent;
+  const question = [...losses, ...details].join('\n');
+  const isConfirmed = confirmation === true || confirmation === questionDigest(question);
+  const isUnconfirmed = losses.length > 0 && !isConfirmed && !isDryRun;
+  if (losses.length > 0 && !isDryRun) consent.requireAdmin?.();
+  if (risks.length > 0 && !isForced) {
     throw new AppError('E_UNSAFE', [...risks, ...losses].join('\n'), {
       hint: `Nothing was changed. To accept this, repeat the command with --force${isUnconfirmed ? ' --yes' : ''}.`,
     });
   }
   if (!isUnconfirmed) return [...risks, ...losses];
-  throw new AppError('E_UNCONFIRMED', losses.join('\n'), {
+  throw new AppError('E_UNCONFIRMED', question, {
     hint: 'Nothing was changed. To confirm this, repeat the command with --yes.',
   });
+}
+
+/** What replication would not carry over, such as slots and unlogged tables. Empty unless the change is a switchover. */
+export async function switchoverLosses(
+  supervisor: Pick<Supervisor, 'preview' | 'cautions'>,
+  group: string,
+  change: PreviewedChange,
+): Promise<readonly string[]> {
+  const preview = supervisor.preview(group, change);
+  if (preview.kind !== 'switchover') return [];
+  const cautions = await supervisor.cautions(group, { from: preview.former, to: preview.master });
+  return cautions.flatMap(({ isLoss, text }) => (isLoss ? `${group}: ${text}` : []));
 }
 
 const SUSPICION_TIMEOUT_MS = 2000;

@@ -41,6 +41,7 @@ import type { GroupBuilder } from './groups/build-group.js';
 import { Applier } from './cluster/applier.js';
 import { ClusterController } from './cluster/cluster-control.js';
 import { Cluster } from './cluster/cluster.js';
+import { requireConsent, switchoverLosses } from './consequences.js';
 import { guaranteesOf } from './groups/guarantees.js';
 import { HostReports } from './cluster/host-reports.js';
 import { CoreHost } from './core/core-host.js';
@@ -58,7 +59,8 @@ import { Joining } from './cluster/joining.js';
 import { createRequests } from './core/pending-requests.js';
 import { ReaderAddresses } from './groups/reader-addresses.js';
 import { createRelays } from './groups/relay.js';
-import { releaseGroups } from './release/release-control.js';
+import { Operations } from './operations/operations.js';
+import { createServices } from './operations/services.js';
 import { Releases } from './release/releases.js';
 import { RootRequests } from './cluster/root-requests.js';
 import { Rotation } from './rotation/rotation.js';
@@ -114,11 +116,12 @@ export class Daemon {
   readonly #releases: Releases;
   readonly #machines: Machines;
   readonly #jobs: Jobs;
+  readonly #operations: Operations;
   readonly #readers: ReaderAddresses;
   readonly #pod: Pod | null;
   readonly #wanted;
   #builder: GroupBuilder | null = null;
-  #hasLinks = false;
+  readonly #hasLinks: boolean = false;
   #hasStarted = false;
   #cancelAdmission: Cancel | null = null;
 
@@ -158,6 +161,7 @@ export class Daemon {
         this.#applier.schedule();
         this.links.noteLevel();
       },
+      onOperations: () => this.#operations.wake(),
     });
     this.#reports = new HostReports(this.#channel, (content) =>
       Object.values(this.#applier.problemsWith(content)).flat(),
@@ -195,12 +199,9 @@ export class Daemon {
     this.#jobs = this.#createJobs();
     this.#readers = this.#createReaderAddresses();
     this.supervisor = this.#createSupervisor();
+    this.#operations = this.#createOperations();
     this.#machines = this.#createMachines();
-    this.#notices = new RemovalNotices({
-      ...options,
-      file: join(dirname(file.started.config.stateFile), 'removal.json'),
-      onChange: () => this.#feedAll(this.#removal()),
-    });
+    this.#notices = this.#createRemovalNotices();
     this.#openingKeys = this.#channel.reports('opening-keys', openingKeysSchema);
     this.#openingKeys.listen((_host, keys) => this.#notices.noteKeys(keys));
     this.links = this.#createLinks();
@@ -249,6 +250,7 @@ export class Daemon {
     if (this.#notices.removedAtUnixMs !== null) this.#cluster.feed(this.#removal());
     this.#rotation.start();
     this.#jobs.startSchedule();
+    this.#operations.start();
     this.#pod?.start(this.supervisor);
     file.watch(() => this.#applier.report());
   }
@@ -281,6 +283,7 @@ export class Daemon {
     this.#cancelAdmission?.();
     this.#options.file.close();
     this.#pod?.close();
+    this.#operations.close();
     this.#rotation.close();
     this.#controller.close();
     const closeGroups = () => Promise.all([this.#groups.close(stop), this.#readers.close()]);
@@ -309,6 +312,14 @@ export class Daemon {
       emitEvent: (event) => this.#events.emitEvent(key, event, remarkOn(event, this.#groups.byKey(key))),
       answer: (id, outcome) => this.#requests.settle(id, outcome),
     };
+  }
+
+  #createRemovalNotices(): RemovalNotices {
+    return new RemovalNotices({
+      ...this.#options,
+      file: join(dirname(this.#options.file.started.config.stateFile), 'removal.json'),
+      onChange: () => this.#feedAll(this.#removal()),
+    });
   }
 
   #unixOffsetMs(): number {
@@ -343,12 +354,6 @@ export class Daemon {
     const running = this.#groups.get(group);
     const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
     return answerOf(outcome, running?.forecast()?.servers);
-  }
-
-  #release(request: Parameters<Supervisor['release']>[0]): ReturnType<Supervisor['release']> {
-    const settingsOf = (group: string) => this.#groups.settings(group);
-    const { timers } = this.#options;
-    return releaseGroups({ supervisor: this.supervisor, settingsOf, releases: this.#releases, timers }, request);
   }
 
   #groupStateOf(group: string): DurableRecord['groupState'] | undefined {
@@ -519,6 +524,24 @@ export class Daemon {
     });
   }
 
+  #createOperations(): Operations {
+    const [{ supervisor }, hosts] = [this, () => this.#cluster.hosts()];
+    const parts = { groups: this.#groups, host: this.#host, jobs: this.#jobs, rotation: this.#rotation };
+    const { timers, nowUnixMs, log } = this.#options;
+    const others = { releases: this.#releases, resolver: this.addresses, supervisor, hosts, timers, nowUnixMs };
+    return new Operations({
+      self: this.#self,
+      cluster: this.#cluster,
+      channel: this.#channel,
+      services: createServices({ ...parts, ...others }, this.#channel),
+      requireQuorum: () => this.#controller.requireQuorum(),
+      restoring: () => this.#groups.names().filter((group) => this.#groupStateOf(group)?.restore !== undefined),
+      hosts,
+      nowUnixMs,
+      log,
+    });
+  }
+
   #createReaderAddresses(): ReaderAddresses {
     return new ReaderAddresses({
       ...this.#options,
@@ -650,6 +673,8 @@ export class Daemon {
     const { nowUnixMs, runId, version } = this.#options;
     const config = this.config();
     const { kubernetes } = config;
+    // The operations act through the supervisor, so they are created after it.
+    const operationsOf = () => this.#operations;
     return {
       monitor: config.monitor,
       name: config.name,
@@ -675,9 +700,11 @@ export class Daemon {
       cluster: this.#controller,
       joining: this.#joining,
       jobs: this.#jobs,
-      rotate: (request) =>
-        kubernetes === undefined ? this.#rotation.rotate(request) : Promise.reject(managedByHelm()),
-      release: (request) => this.#release(request),
+      get operations() {
+        return operationsOf();
+      },
+      judgeSwitchover: async (group, change, consent) =>
+        void requireConsent({ risks: [], losses: await switchoverLosses(this.supervisor, group, change) }, consent),
       listen: (listener) => this.#events.listen(listener),
       listenToSettings: (listener) => this.#groups.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),

@@ -37,6 +37,8 @@ export const ERROR_CODES = [
   'E_NOT_OWNER',
   'E_UNSAFE',
   'E_UNCONFIRMED',
+  'E_LOCKED',
+  'E_CANCELLED',
   'E_ROLLED_BACK',
   'E_TIMEOUT',
   'E_SETUP',

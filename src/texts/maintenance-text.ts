@@ -28,5 +28,15 @@ export function restoreText({ server, saved, backup, step }: Restore): string {
     loaded: `writes are refused until ${server} has become master`,
     rebuilding: 'nothing fails over until the replicas have begun to copy it',
   }[step];
-  return `${subject}: ${activity}. If that command has exited, run ts restore --resume, or ts restore --abort.`;
+  return `${subject}: ${activity}. See ts operation show.`;
+}
+
+/** Beyond this many groups, lists are abridged. */
+const MAX_LISTED = 20;
+
+/** Takes one line for each group. */
+export function abridged(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_LISTED) return lines;
+  const shown = lines.slice(0, MAX_LISTED - 1);
+  return [...shown, `... and ${lines.length - shown.length} more groups.`];
 }

@@ -9,7 +9,7 @@ import type {
   AbortCause,
 } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import type { ErrorCode } from '../platform/errors.js';
+import { AppError, type ErrorCode } from '../platform/errors.js';
 import { countText, durationText } from '../platform/values/measure-text.js';
 import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
 import { pauseText, restoreText } from './maintenance-text.js';
@@ -46,6 +46,12 @@ export function answerOf(outcome: Outcome, prospects: readonly ServerOutlook[] =
   const [code, write, hint] = ANSWERS[outcome.kind];
   const text = (write as WriteText<Outcome>)(outcome, prospects);
   return code === 'done' ? { isDone: true, text } : { isDone: false, code, text, ...(hint !== undefined && { hint }) };
+}
+
+/** The description of the result. Throws a refusal as an AppError. */
+export function textOf(answer: Answer): string {
+  if (answer.isDone) return answer.text;
+  throw new AppError(answer.code, answer.text, { hint: answer.hint ?? '' });
 }
 
 type OutcomeOf<K extends Outcome['kind']> = Extract<Outcome, { readonly kind: K }>;

@@ -25,9 +25,6 @@ const bodySchema = z.object({
   planned: z.optional(z.boolean()),
   force: z.optional(z.union([z.string(), z.boolean()])),
   kind: z.optional(z.string()),
-  backup: z.nullish(z.string()),
-  change: z.optional(z.string()),
-  step: z.optional(z.string()),
   dry_run: z.optional(z.boolean()),
   for: z.optional(z.string()),
   reason: z.optional(z.string()),
@@ -55,27 +52,13 @@ const DESCRIPTIONS: readonly (readonly [path: RegExp, write: Write])[] = [
     ({ host, arbiter }) => (arbiter === undefined ? host && `the new host ${host}` : `the new arbiter ${arbiter}`),
   ],
   [/\/members\/remove$/, ({ host }) => host && `the removal of ${host}`],
-  [
-    /\/members\/native$/,
-    ({ change, server, dry_run }) =>
-      server &&
-      `${dry_run === true ? 'a dry run of ' : ''}the ${change === 'add' ? 'addition' : 'removal'} of ${server}`,
-  ],
   [/\/drop$/, (_body, request) => `the deletion of the diverged writes ${request.split('/').at(-2)}`],
   [/\/discard$/, ({ server }) => server && `discarding the diverged writes of ${server}`],
-  [/\/drain$/, (_body, _request, localHost) => `the drain of ${localHost}`],
-  [/\/undrain$/, (_body, _request, localHost) => `undraining ${localHost}`],
   [
     /\/jobs\/start$/,
     ({ kind, dry_run }, _request, localHost) =>
       kind && `${dry_run === true ? 'a dry run of ' : ''}a ${kind} job on ${localHost}`,
   ],
-  [
-    /\/restore\/step$/,
-    ({ backup, server, step }) => step && `a restore to ${backup ?? `the data of ${server}`} (${step})`,
-  ],
-  [/\/restore\/end$/, () => 'the end of the restore'],
-  [/\/rebalance$/, () => 'a rebalance'],
   [/\/notifications\/test$/, () => 'a notification test'],
 ];
 

@@ -15,6 +15,9 @@ export function stepText(group: string | null, step: 'add' | 'prefer' | 'finish'
   return step === 'prefer' ? `All hosts use the new ${noun}.` : `The old ${noun} is no longer accepted.`;
 }
 
+export const SAVE_ADVICE =
+  'The files on the hosts are unchanged. To update them, run on each host as root: ts rotate save';
+
 export function finishAdvice(group: string): string {
   return `When all clients have the new password, run: ts rotate password --group ${group} --finish`;
 }

@@ -13,7 +13,7 @@ import type { MonitorClient } from './monitor-client.js';
 
 export interface ConfigOptions {
   readonly force?: boolean | undefined;
-  readonly yes?: boolean | undefined;
+  readonly yes?: boolean | string | undefined;
   readonly dryRun?: boolean | undefined;
   readonly reason?: string | undefined;
 }

@@ -44,7 +44,7 @@ export interface MonitorClientOptions {
 }
 
 /** Half of what a monitor allows one sender. */
-export const BULK_CONNECTIONS = 32;
+const BULK_CONNECTIONS = 32;
 const BULK_READ_TIMEOUT_MS = 10_000;
 
 /** A change may have to wait for a switchover. */

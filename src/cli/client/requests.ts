@@ -11,6 +11,7 @@ import {
   type EventsDocument,
   type HistoryDocument,
 } from '../../api/history.js';
+import { hostDocumentSchema, type HostDocument } from '../../api/host.js';
 import {
   notificationsDocumentSchema,
   notificationTestDocumentSchema,
@@ -61,17 +62,22 @@ export async function resolveGroup(client: MonitorClient, group: string | undefi
   });
 }
 
-export async function requestOrder(client: MonitorClient, group: string, order: readonly string[]): Promise<string> {
-  const { text } = await client.change('PUT', `${groupPath(group)}/order`, {
-    body: { order },
-    read: doneDocumentSchema,
-  });
-  return text;
+/** `yes` is as for `withConsent`. */
+export async function requestOrder(
+  client: MonitorClient,
+  group: string,
+  body: { readonly order: readonly string[]; readonly yes: boolean | string },
+): Promise<string> {
+  return (await client.change('PUT', `${groupPath(group)}/order`, { body, read: doneDocumentSchema })).text;
 }
 
 export type FailoverBody = { readonly planned: true } | { readonly accept_loss_bytes: number };
 
-export async function requestFailover(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
+export async function requestFailover(
+  client: MonitorClient,
+  group: string,
+  body: FailoverBody & { readonly yes: boolean | string },
+): Promise<string> {
   const { text } = await client.change('POST', `${groupPath(group)}/failover`, { body, read: doneDocumentSchema });
   return text;
 }
@@ -160,9 +166,9 @@ export async function requestRemoveMember(
   return (await client.change('POST', `${groupPath(group)}/members/remove`, { body, read: doneDocumentSchema })).text;
 }
 
-/** Rejects with E_UNSAFE if the removal would end a guarantee. */
-export async function checkRemoval(client: MonitorClient, group: string, host: string): Promise<void> {
-  await client.get(`${groupPath(group)}/members/removal?host=${encodeURIComponent(host)}`, factDocumentSchema);
+/** The effect that a restart of the monitor's host would have. */
+export function fetchHost(client: MonitorClient): Promise<HostDocument> {
+  return client.get('/api/v1/host', hostDocumentSchema);
 }
 
 export function groupPath(group: string): string {
@@ -180,8 +186,4 @@ export function fetchCheck(client: MonitorClient, group: string): Promise<CheckD
 /** The monitor's redacted configuration and recent log. Requires the same permission as a change. */
 export function fetchDiagnosis(client: MonitorClient): Promise<DiagnosisDocument> {
   return client.get('/api/v1/diagnosis', diagnosisDocumentSchema, { isSigned: true });
-}
-
-export function requireQuorum({ group, has_quorum }: GroupDocument): void {
-  if (!has_quorum) throw new AppError('E_NO_QUORUM', `${group} has no quorum`, { hint: 'See ts check quorum.' });
 }

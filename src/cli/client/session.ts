@@ -1,6 +1,6 @@
 // Finds the monitors and the operator's credentials, and tries each monitor until one responds.
 
-import { joinAddress, HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
+import { joinAddress, HTTP_PORT, parseAddress, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
 import {
@@ -71,6 +71,18 @@ export async function withMonitor<T>(
   throw new AppError('E_UNREACHABLE', `no monitor responded:\n${failures.join('\n')}`, {
     hint: 'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.',
   });
+}
+
+/** Connects to the monitor on `host`. The port defaults to that of the configured monitors. */
+export async function withHostMonitor<T>(
+  io: Io,
+  host: string,
+  options: CommonOptions,
+  run: (client: MonitorClient) => Promise<T>,
+): Promise<T> {
+  const [given, [known = '']] = [parseAddress(host), await listMonitors(io, options)];
+  const monitor = [joinAddress(given.host, given.port ?? parseMonitorAddress(known).port)];
+  return withMonitor(io, { ...options, monitor, isBulk: true }, run);
 }
 
 /** The monitors in the order that `withMonitor` tries them, in `--monitor` syntax. */

@@ -1,6 +1,7 @@
 // The commands that read and change the cluster configuration.
 
-import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Definition, type Entry } from './definition.js';
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, YES, type Definition, type Entry } from './definition.js';
+import { submit } from './operations.js';
 
 const CHANGE = {
   '--reason <text>': 'record a reason in the history',
@@ -20,7 +21,6 @@ const RELEASE_OPTIONS = {
 const changes = () => import('./config/change.js');
 const additions = () => import('./config/add.js');
 const addresses = () => import('./config/address.js');
-const releases = () => import('./config/release.js');
 
 export const CONFIG: Entry = {
   name: 'config',
@@ -150,11 +150,11 @@ export const REMOVALS: readonly Definition[] = [
   defineCommand({
     name: 'remove group',
     args: '<name>',
-    summary: 'release one group, without asking',
+    summary: 'release one group',
     example: 'remove group cache',
-    options: RELEASE_OPTIONS,
+    options: { ...YES, ...RELEASE_OPTIONS },
     isChange: true,
-    run: async (io, options, group) => (await releases()).release(io, { ...options, group, yes: true }),
+    run: (io, options, group) => submit(io, options, { kind: 'release', group, reason: options.reason }),
   }),
   defineCommand({
     name: 'remove address',
@@ -180,7 +180,7 @@ export const RELEASE: Definition = defineCommand({
   name: 'release',
   summary: 'turn groups back into plain replication',
   example: 'release --group cache',
-  options: { ...GROUP, '--yes': 'do not ask for confirmation', ...RELEASE_OPTIONS },
+  options: { ...GROUP, ...YES, ...RELEASE_OPTIONS },
   isChange: true,
-  run: async (io, options) => (await releases()).release(io, options),
+  run: (io, options) => submit(io, options, { kind: 'release', reason: options.reason }),
 });

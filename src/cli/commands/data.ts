@@ -1,6 +1,9 @@
 // The commands that restart servers, and that back up, restore and rebuild their data.
 
+import { AppError } from '../../platform/errors.js';
+import { readPastTime } from '../terminal/time.js';
 import { DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, defineCommand, type Entry, type Family } from './definition.js';
+import { submit } from './operations.js';
 
 const FORCE = { '--force': 'proceed even if writes stop without the replica' };
 const UNSAVED = { '--force': 'proceed even if the present data cannot be saved' };
@@ -50,23 +53,29 @@ export const DATA_COMMANDS: readonly Entry[] = [
     args: '[address]',
     summary: 'restart PostgreSQL servers in the right order',
     example: 'restart',
-    options: { ...GROUP, ...FORCE, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    options: {
+      ...GROUP,
+      '--in-place': 'restart the master without a switchover',
+      ...FORCE,
+      ...YES,
+      ...TIMEOUT,
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
     completes: 'servers',
     isChange: true,
-    run: async (io, options, address) => (await import('./data/restart.js')).restart(io, options, address),
+    run: (io, options, host) => submit(io, options, { kind: 'restart', host, in_place: options.inPlace }),
   }),
   BACKUP,
   defineCommand({
     name: 'restore',
     args: '[id]',
-    summary: 'put a group back to a backup, or to a point in time',
+    summary: 'restore a group from a backup, or to a point in time',
     example: 'restore latest --dry-run',
     options: {
       ...GROUP,
       '--time <time>': 'recover PostgreSQL up to this time',
       '--settings': "also restore the group's shared settings",
-      '--resume': 'continue an interrupted restore',
-      '--abort': 'end an interrupted restore',
       ...UNSAVED,
       ...YES,
       ...TIMEOUT,
@@ -74,7 +83,14 @@ export const DATA_COMMANDS: readonly Entry[] = [
       ...JSON_OUTPUT,
     },
     isChange: true,
-    run: async (io, options, id) => (await import('./data/restore.js')).restore(io, options, id),
+    async run(io, { time, settings, ...options }, id) {
+      if ((id === undefined) === (time === undefined) || id?.includes(':') === true) {
+        const hint = 'See ts backup list.';
+        throw new AppError('E_USAGE', 'give exactly one of: the ID of a backup, latest, --time', { hint });
+      }
+      const backup = time === undefined ? id : readPastTime(time, (io.nowUnixMs ?? Date.now)());
+      return submit(io, options, { kind: 'restore', backup, settings });
+    },
   }),
   defineCommand({
     name: 'adopt',
@@ -84,7 +100,7 @@ export const DATA_COMMANDS: readonly Entry[] = [
     options: { ...GROUP, ...UNSAVED, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     completes: 'servers',
     isChange: true,
-    run: async (io, options, address) => (await import('./data/restore.js')).adopt(io, options, address),
+    run: (io, options, host) => submit(io, options, { kind: 'adopt', host }),
   }),
   defineCommand({
     name: 'reinit',
@@ -94,6 +110,6 @@ export const DATA_COMMANDS: readonly Entry[] = [
     options: { ...GROUP, ...FORCE, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     completes: 'servers',
     isChange: true,
-    run: async (io, options, address) => (await import('./data/reinit.js')).reinit(io, options, address),
+    run: (io, options, host) => submit(io, options, { kind: 'reinit', host }),
   }),
 ];

@@ -12,7 +12,7 @@ import { styleOf } from '../terminal/style.js';
 import { renderLostTable, renderLostDetail } from '../tables/lost-table.js';
 import { printable } from '../../platform/values/printable.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, YES, type Family, type OptionsOf } from './definition.js';
-import { findServer } from '../client/find-server.js';
+import { findServer } from '../../api/find-server.js';
 
 const DISCARD_OPTIONS = { ...GROUP, ...YES, ...DRY_RUN, ...JSON_OUTPUT };
 

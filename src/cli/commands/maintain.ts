@@ -1,11 +1,16 @@
 // The commands for planned maintenance and for recovery.
 
-import { AppError } from '../../platform/errors.js';
-import { groupPath } from '../client/requests.js';
+import { verdictOf } from '../../api/host.js';
+import { EXIT } from '../../platform/errors.js';
+import { printableLines } from '../../platform/values/printable.js';
+import { operatorName } from '../client/operator.js';
+import { fetchHost } from '../client/requests.js';
+import { withHostMonitor } from '../client/session.js';
+import { renderJson } from '../terminal/json-output.js';
 import { DATA_COMMANDS } from './data.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } from './definition.js';
-import { changeGroup } from './group-change.js';
 import { LOST } from './lost.js';
+import { OPERATION, submit } from './operations.js';
 
 const PARALLEL = { '--parallel <count>': 'number of groups to change at a time (default: 16)' };
 
@@ -21,11 +26,18 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       '--reason <text>': 'reason, shown in the status output',
       '--spread': 'spread its masters evenly over the other hosts',
       ...PARALLEL,
+      ...YES,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
     isChange: true,
-    run: async (io, options, host) => (await import('./drain/drain.js')).drain(io, host, options),
+    async run(io, options, host) {
+      const { check, owner = operatorName(io.env), reason, spread, json } = options;
+      if (check !== true) return submit(io, options, { kind: 'drain', host, owner, reason, spread });
+      const found = await withHostMonitor(io, host, options, fetchHost);
+      io.stdout.write(json === true ? renderJson(found) : `${printableLines(verdictOf(host, found).join('\n'))}\n`);
+      return found.is_safe ? EXIT.ok : EXIT.failed;
+    },
   }),
   defineCommand({
     name: 'undrain',
@@ -37,11 +49,13 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       '--force': "end another owner's drain, and skip steps that fail",
       '--spread': 'then even out the masters over all hosts',
       ...PARALLEL,
+      ...YES,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
     isChange: true,
-    run: async (io, options, host) => (await import('./drain/drain.js')).undrain(io, host, options),
+    run: (io, { owner = operatorName(io.env), spread, ...options }, host) =>
+      submit(io, options, { kind: 'undrain', host, owner, spread }),
   }),
   defineCommand({
     name: 'rolling',
@@ -51,14 +65,15 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     options: {
       ...TIMEOUT,
       '--full-stop <command>': 'first stop all hosts with this shell command',
-      '--resume <hosts>': 'resume a stopped run on these comma-separated hosts',
+      '--resume': 'continue a run that has stopped or was interrupted',
       '--spread': 'keep the masters spread evenly over the hosts',
       ...PARALLEL,
+      ...YES,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
     isChange: true,
-    run: async (io, options, command) => (await import('./drain/rolling.js')).rolling(io, command, options),
+    run: async (io, options, command) => (await import('./operations/rolling.js')).rolling(io, command, options),
   }),
   defineCommand({
     name: 'rebalance',
@@ -68,24 +83,15 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
       ...GROUP,
       '--masters': 'even out the masters of all led groups',
       ...PARALLEL,
+      ...YES,
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
     isChange: true,
-    async run(io, options) {
-      if (options.masters === true) return (await import('./drain/spread.js')).rebalanceMasters(io, options);
-      const { post } = await import('./drain/drain.js');
-      return changeGroup(io, options, {
-        describe({ group, engine }) {
-          if (engine !== 'rabbitmq')
-            throw new AppError('E_ENGINE_OPERATION', `${group} has no queue leaders to rebalance`);
-          return `rebalance the queue leaders of ${group}`;
-        },
-        send: (client, group) => post(client, `${groupPath(group)}/rebalance`),
-      });
-    },
+    run: (io, options) => submit(io, options, { kind: 'rebalance', spread: options.masters }),
   }),
   ...DATA_COMMANDS,
+  OPERATION,
   LOST,
   defineCommand({
     name: 'reset-cluster',

@@ -2,34 +2,37 @@
 
 import { AppError, EXIT } from '../../platform/errors.js';
 import { parseAddress } from '../../platform/endpoint/host-port.js';
-import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
+import type { Io } from '../terminal/io.js';
 import { renderDone, renderJson } from '../terminal/json-output.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
 import {
-  fetchDiagnosis,
   fetchGroups,
   groupPath,
   previewFailover,
   requestFailover,
   requestPause,
   requestResume,
-  requireQuorum,
   resolveGroup,
   type FailoverBody,
 } from '../client/requests.js';
-import { findServer } from '../client/find-server.js';
-import { readTime, waitUntil } from './wait-until.js';
+import { findServer } from '../../api/find-server.js';
+import { readTime } from '../terminal/time.js';
+import { withConsent } from '../terminal/confirm.js';
+import { requireQuorum } from '../../api/group.js';
+import { isoTime } from '../../platform/values/times.js';
 import { printable } from '../../platform/values/printable.js';
 import { retry } from '../client/retry.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { factDocumentSchema } from '../../api/fact.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry, type OptionsOf } from './definition.js';
 import { changeLedGroups } from './group-change.js';
+import { submit } from './operations.js';
 
 const SWITCHOVER_OPTIONS = {
   ...GROUP,
   '--local': 'switch over every master on this host',
-  '--at <time>': 'wait until this time, such as 03:00',
+  '--at <time>': 'have the monitors switch over at this time, such as 03:00',
+  ...YES,
   ...DRY_RUN,
   ...JSON_OUTPUT,
 };
@@ -78,7 +81,7 @@ export const MASTER_COMMANDS: readonly Entry[] = [
     args: '<addresses...>',
     summary: 'set the servers; the first becomes master',
     example: 'add server 10.0.0.6 10.0.0.5 10.0.0.7',
-    options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    options: { ...GROUP, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     completes: 'servers',
     run: async (io, options, addresses) => (await import('./order.js')).setServers(io, options, addresses),
@@ -105,31 +108,26 @@ export const MASTER_COMMANDS: readonly Entry[] = [
     example: 'rejoin',
     options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
-    run: async (io, options) => (await import('./drain/rejoin.js')).rejoin(io, options),
+    run: (io, options) => submit(io, options, { kind: 'rejoin' }),
   }),
 ];
 
 /** The monitors refuse a switchover if the master is lost. A check made here could be stale by the time they act. */
 export async function switchover(io: Io, options: SwitchoverOptions, address: string | undefined): Promise<number> {
-  if (options.local === true && address !== undefined) {
-    throw new AppError('E_USAGE', '--local cannot be used with an address', {
-      hint: 'It switches each master on this host over to the best replica.',
+  const { local, at } = options;
+  if (local === true && (address ?? at) !== undefined) {
+    throw new AppError('E_USAGE', '--local cannot be used with an address or with --at', {
+      hint: 'It switches each master on this host over to the best replica, now.',
     });
   }
-  const move = async (how: ChangeOptions): Promise<number> => {
-    if (options.local === true) return (await import('./drain/step-down.js')).stepDown(io, how);
-    return address === undefined ? promoteBest(io, how, { planned: true }) : switchTo(io, address, how);
-  };
-  if (options.at === undefined) return move(options);
-  const atUnixMs = readTime(options.at, (io.nowUnixMs ?? Date.now)());
-  if (options.dryRun === true) return move(options);
-  // Report problems before the wait, while the operator is still watching.
-  await switchover(options.json === true ? { ...io, stdout: io.stderr } : io, { ...options, dryRun: true }, address);
-  // This request needs the same permission as the change.
-  await withMonitor(io, options, fetchDiagnosis);
-  await waitUntil(io, atUnixMs);
-  io.setInterruptMessage?.(CHANGE_INTERRUPTED);
-  return move(options);
+  if (local === true) return (await import('./step-down.js')).stepDown(io, options);
+  if (at === undefined)
+    return address === undefined ? promoteBest(io, options, { planned: true }) : switchTo(io, address, options);
+  return submit(io, options, {
+    kind: 'switchover',
+    host: address,
+    at: isoTime(readTime(at, (io.nowUnixMs ?? Date.now)())),
+  });
 }
 
 export async function failover(io: Io, options: FailoverOptions, address: string | undefined): Promise<number> {
@@ -142,17 +140,19 @@ export async function failover(io: Io, options: FailoverOptions, address: string
   });
 }
 
-async function promoteBest(io: Io, options: ChangeOptions, body: FailoverBody): Promise<number> {
+async function promoteBest(io: Io, options: SwitchoverOptions, body: FailoverBody): Promise<number> {
   const request = options.dryRun === true ? previewFailover : requestFailover;
-  const done = await withMonitor(io, options, async (client) =>
-    request(client, await resolveGroup(client, options.group), body),
+  const done = await withConsent(io, options.yes, (yes) =>
+    withMonitor(io, options, async (client) =>
+      request(client, await resolveGroup(client, options.group), { ...body, yes }),
+    ),
   );
   io.stdout.write(renderDone(done, options));
   return EXIT.ok;
 }
 
 /** Puts the server first and preserves the order of the others. */
-async function switchTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
+async function switchTo(io: Io, address: string, options: SwitchoverOptions): Promise<number> {
   const { group, server } = await withMonitor(io, options, async (client) =>
     findServer(await fetchGroups(client, await resolveGroup(client, options.group)), address),
   );

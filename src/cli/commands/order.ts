@@ -1,7 +1,7 @@
 // `ts add server`: makes a list the servers of a group, with the first as master. Hosts are added, then removed, and
 // the master moves last, so that a repeated command continues where an interrupted one stopped.
 
-import { isWatched, type GroupDocument } from '../../api/group.js';
+import { isWatched, requireQuorum, type GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 import { parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError, EXIT, type ErrorCode } from '../../platform/errors.js';
@@ -13,16 +13,18 @@ import {
   requestAddMember,
   requestOrder,
   requestRemoveMember,
-  requireQuorum,
   resolveGroup,
 } from '../client/requests.js';
 import { retry } from '../client/retry.js';
 import { withMonitor, type ChangeOptions } from '../client/session.js';
+import { withConsent } from '../terminal/confirm.js';
 import type { Io } from '../terminal/io.js';
 import { renderDone } from '../terminal/json-output.js';
 import { readTimeoutMs } from '../terminal/timeout.js';
 import { checkOrder, isAt, namesOf, planOrder, type OrderPlan } from './order-plan.js';
 import { awaitSync, type SyncWait } from './await-sync.js';
+
+type OrderOptions = ChangeOptions & { readonly yes?: boolean | undefined };
 
 interface Progress extends SyncWait {
   /** No group was selected, so there is only one, and its members are those of the cluster. */
@@ -37,7 +39,7 @@ const WHILE_BUSY = { codes: ['E_BUSY'], timeoutMs: 60_000 } as const;
 
 export async function setServers(
   io: Io,
-  options: ChangeOptions & { readonly timeout: string | undefined },
+  options: OrderOptions & { readonly timeout: string | undefined },
   addresses: readonly string[],
 ): Promise<number> {
   for (const address of addresses) parseAddress(address);
@@ -50,14 +52,14 @@ export async function setServers(
       if (group.last_changed_at === null) throw new AppError('E_NOT_MEMBER', 'this monitor has no group state yet');
       const plan = planOrder(group, addresses);
       // The members may have changed since the refusal, as when the first monitor has removed its own host.
-      if (plan.added.length + plan.removed.length === 0)
-        return (options.dryRun === true ? previewOrder : requestOrder)(client, group.group, addresses);
+      const reorder = () => sendOrder({ io, client, name: group.group }, addresses, options);
+      if (plan.added.length + plan.removed.length === 0) return reorder();
       requireQuorum(group);
       checkOrder(group, addresses, (await fetchConfig(client)).configuration.hosts);
       if (options.dryRun === true) return describe(plan, addresses);
       const isOnlyGroup = options.group === undefined;
       await changeMembers({ io, client, name: group.group, timeoutMs, isOnlyGroup }, plan, addresses);
-      return retry(io, WHILE_BUSY, () => requestOrder(client, group.group, addresses));
+      return retry(io, WHILE_BUSY, reorder);
     }).catch((error: unknown) => {
       throw error instanceof AppError && error.code === 'E_NOT_MEMBER' ? refusal : error;
     });
@@ -67,17 +69,21 @@ export async function setServers(
 }
 
 /** Reorders the present servers. The first becomes master. */
-export async function setOrder(io: Io, addresses: readonly string[], options: ChangeOptions): Promise<number> {
-  const request = options.dryRun === true ? previewOrder : requestOrder;
+export async function setOrder(io: Io, addresses: readonly string[], options: OrderOptions): Promise<number> {
   const text = await withMonitor(io, options, async (client) => {
     const name = await resolveGroup(client, options.group);
-    return request(client, name, addresses).catch(async (refusal: unknown) => {
+    return sendOrder({ io, client, name }, addresses, options).catch(async (refusal: unknown) => {
       if (!(refusal instanceof AppError) || refusal.code !== 'E_NOT_ELIGIBLE') throw refusal;
       throw withSyncAdvice(await fetchGroup(client, name), addresses, refusal);
     });
   });
   io.stdout.write(renderDone(text, options));
   return EXIT.ok;
+}
+
+function sendOrder({ io, client, name }: Omit<SyncWait, 'timeoutMs'>, order: readonly string[], options: OrderOptions) {
+  if (options.dryRun === true) return previewOrder(client, name, order);
+  return withConsent(io, options.yes, (yes) => requestOrder(client, name, { order, yes }));
 }
 
 function describe({ added, removed }: OrderPlan, addresses: readonly string[]): string {

@@ -24,7 +24,7 @@ import type { VirtualAddressesDocument } from '../../api/virtual-addresses.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../tables/virtual-address-table.js';
 import type { GroupSummary } from '../../api/group.js';
 import { exitCodeOf } from '../terminal/exit-code.js';
-import { findServer, type Found } from '../client/find-server.js';
+import { findServer, type Found } from '../../api/find-server.js';
 import { renderServerDetail, renderServerTables } from '../tables/server-table.js';
 import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
 

@@ -11,16 +11,23 @@ export async function confirm(io: Io, question: string): Promise<boolean> {
 }
 
 /**
- * Sends a request. If the monitor wants its consequences confirmed, shows them, asks, and sends it again.
+ * Sends a request. If the monitor wants its consequences confirmed, shows them, asks, and sends it again. The answer
+ * confirms only what was shown.
  * @throws AppError E_UNCONFIRMED unless the operator agrees
  */
-export async function withConsent<T>(io: Io, yes: boolean | undefined, send: (yes: boolean) => Promise<T>): Promise<T> {
+export async function withConsent<T>(
+  io: Io,
+  yes: boolean | string | undefined,
+  send: (yes: boolean | string) => Promise<T>,
+): Promise<T> {
   try {
-    return await send(yes === true);
+    return await send(yes ?? false);
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'E_UNCONFIRMED') throw error;
     if (!(await confirm(io, `${printableLines(error.message)}\nContinue?`))) throw error;
-    return send(true);
+    // Loading node:crypto eagerly would slow down every command.
+    const { questionDigest } = await import('../../api/consent.js');
+    return withConsent(io, questionDigest(error.message), send);
   }
 }
 

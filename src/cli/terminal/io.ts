@@ -17,6 +17,8 @@ export interface Io {
   readonly nowUnixMs?: () => number;
   /** Carries the requests to the monitors. */
   readonly tcp?: Tcp;
+  /** Replaces the child processes of `ts rolling`. Resolves with the reason for a failure, or null. */
+  readonly runProgram?: (args: readonly string[]) => Promise<string | null>;
   /** Sets the message to print if a signal terminates the program. */
   readonly setInterruptMessage?: (text: string) => void;
   /** Handles SIGTERM, SIGINT and SIGHUP, which then no longer terminate the program. */

@@ -30,7 +30,8 @@ export function moveMaster({ group }: GroupDocument, { server, role, is_ok }: Se
     question: isMaster ? `Move the master of ${group} away from ${server}?` : `Make ${server} the master of ${group}?`,
     command: `ts ${name} ${isMaster ? '' : `${server} `}--group ${group}`,
     preview: (io, options) => move(io, { ...options, dryRun: true }, target),
-    run: (io, options) => move(io, options, target),
+    // The operator has seen the consequences in the preview.
+    run: (io, options) => move(io, { ...options, yes: true }, target),
   };
 }
 

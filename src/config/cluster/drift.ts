@@ -4,6 +4,7 @@
 
 import { CLUSTER, hostOf, type GroupState } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
+import { unpackRegister } from './register.js';
 import { decodeRevision, groupNameOf, type Revision } from './revision.js';
 import type { GroupConfig, MonitorConfig } from '../config.js';
 import { describeIssue, type Issue } from '../file/problem.js';
@@ -133,7 +134,7 @@ export function readDrift(config: MonitorConfig, file: string): readonly string[
 /** The revision in the local state file. Null if there is none, or if this user cannot read the file. */
 export function readStoredRevision({ stateFile }: MonitorConfig): Revision | null {
   const value = readState(stateFile)?.get(CLUSTER)?.groupState?.value;
-  return value === undefined ? null : decodeRevision(value);
+  return value === undefined ? null : decodeRevision(unpackRegister(value).configuration);
 }
 
 /** Ignores a damaged state file: the daemon reports it when it starts. */

@@ -12,6 +12,7 @@ import { NO_ORIGINS, originsSchema, withCommand, type Origins } from './applied-
 import { differences, undo, type Difference } from './changes.js';
 import { sharedPartOf, type ClusterDocument } from '../file/document.js';
 import { historyEntrySchema } from './history-schema.js';
+import { MAX_OPERATIONS_LENGTH } from './register.js';
 import { credentialChanges, stillNeeded, storedCredentialSchema, type StoredCredential } from './stored-credentials.js';
 
 /** The part of a revision from which each host derives what it runs. */
@@ -153,11 +154,11 @@ export function encodeRevision({ number, level, added, history, ...rest }: Revis
     if (bytes <= MAX_REVISION_BYTES) {
       const json = JSON.stringify({ ...content, history: history.slice(dropped) });
       const text = bytes <= MAX_PLAIN_BYTES ? json : deflateSync(json).toString('base64');
-      if (text.length <= MAX_VALUE_LENGTH) return { revision: number, level, text };
+      if (text.length < MAX_VALUE_LENGTH - MAX_OPERATIONS_LENGTH - 100) return { revision: number, level, text };
     }
     bytes -= sizeOf(history[dropped] ?? '');
   }
-  throw new AppError('E_CONFIG', 'the cluster configuration is too large: its limit is 1 MB, or 300 KB compressed', {
+  throw new AppError('E_CONFIG', 'the cluster configuration is too large: its limit is 1 MB, or 250 KB compressed', {
     hint: 'Omit the settings that have their default value, or move some groups to another cluster.',
   });
 }

@@ -107,7 +107,7 @@ export interface MasterChange {
 /** A warning about something that is not replicated to the new master. */
 export interface Caution {
   readonly text: string;
-  /** Whether acknowledged writes may be lost. */
+  /** Whether data, a slot or a part of the archive may be lost. A planned switchover then needs a confirmation. */
   readonly isLoss: boolean;
 }
 

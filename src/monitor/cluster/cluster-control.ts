@@ -61,7 +61,7 @@ import { pollUntil, type Timers } from '../../platform/timers.js';
 import { countText } from '../../platform/values/measure-text.js';
 import { isoTime } from '../../platform/values/times.js';
 import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../../texts/refusals.js';
-import type { Cluster } from './cluster.js';
+import { UNDECIDED, type Cluster } from './cluster.js';
 import type { Credentials } from '../credentials.js';
 import { discoverGroup } from './discovery.js';
 import type { TrackedFile } from './host-file.js';
@@ -166,7 +166,7 @@ export class ClusterController implements ClusterControl {
 
   /** Like `apply`, whoever manages the configuration. */
   async replace(request: ConfigRequest): Promise<ConfigChangeDocument> {
-    await this.#requireQuorum();
+    await this.requireQuorum();
     const current = this.#current();
     if (request.baseRevision !== current.number) throw conflict(request.baseRevision, current);
     const { next, ...ofFile } = this.#proposed(current, request);
@@ -214,7 +214,7 @@ export class ClusterController implements ClusterControl {
 
   async #changeAccess(request: AccessRequest): Promise<ConfigChangeDocument> {
     const { change, by, reason, isDryRun } = request;
-    await this.#requireQuorum();
+    await this.requireQuorum();
     const current = this.#current();
     // Otherwise this host's file would become the first revision, even if it lists no groups.
     if (current.number === 0) {
@@ -251,7 +251,7 @@ export class ClusterController implements ClusterControl {
   }
 
   async #finishUpgrade({ by, reason, isDryRun }: RevisionRequest): Promise<ConfigChangeDocument> {
-    await this.#requireQuorum();
+    await this.requireQuorum();
     const [current, { state, next_level: level, text }] = [this.#current(), this.describeUpgrade()];
     const unchanged = { done: !isDryRun, revision: current.number, changes: [], warnings: [] };
     if (state === 'complete') return { ...unchanged, text: `Nothing to change. ${text}` };
@@ -385,7 +385,8 @@ export class ClusterController implements ClusterControl {
     return { ...revision, document: withMembers(revision.document, local.members()) };
   }
 
-  async #requireQuorum(): Promise<void> {
+  /** Rejects with AppError E_NO_QUORUM or E_NOT_MEMBER unless this host can change the cluster's register. */
+  async requireQuorum(): Promise<void> {
     await this.#options.cluster.awaitFounding();
     const { self, monitors, hasQuorum, version } = this.#options.cluster.snapshot();
     const voters = monitors.map(({ monitor }) => monitor);
@@ -519,16 +520,6 @@ export class ClusterController implements ClusterControl {
     return name === null || name === hostOf(id) ? hostOf(id) : `${name} (${hostOf(id)})`;
   }
 }
-
-/** A proposal may have been written, which a later leader would complete. */
-const UNDECIDED: readonly Outcome['kind'][] = [
-  'majorityLost',
-  'late',
-  'paused',
-  'unanswered',
-  'coordinatorTimeout',
-  'coordinatorLost',
-];
 
 const BLOCKING: readonly HostFinding['kind'][] = [
   'group-unusable',

@@ -1,5 +1,5 @@
 // The cluster's own instance of the voting core. Its voters are the hosts, and its group state holds the cluster
-// configuration. No group ever waits for it.
+// configuration and the operations. No group ever waits for it.
 
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -17,6 +17,7 @@ import { clusterConfig } from '../../config/cluster/core-config.js';
 import { DEFAULT_POLICY, type AccessPolicy } from '../../config/cluster/access.js';
 import { mergeFile } from '../../config/cluster/applied-files.js';
 import { sharedPartOf } from '../../config/file/document.js';
+import { packRegister, unpackRegister, type Register } from '../../config/cluster/register.js';
 import {
   decodeRevision,
   encodeRevision,
@@ -25,10 +26,13 @@ import {
   type Revision,
 } from '../../config/cluster/revision.js';
 import type { HostFile } from '../../config/load.js';
+import { AppError } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
+import { createMutex } from '../../platform/mutex.js';
 import { pause, pollUntil, type Cancel } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import { LEVELS } from '../../platform/version.js';
+import { answerOf, textOf } from '../../texts/refusals.js';
 import { CoreLoop, type CoreLoopOptions } from '../core/core-loop.js';
 import type { Requests } from '../core/pending-requests.js';
 
@@ -38,6 +42,8 @@ export interface ClusterOptions extends Omit<CoreLoopOptions, 'config' | 'emitEv
   readonly requests: Requests;
   /** Called when the revision or the hosts have changed. */
   readonly onChange: () => void;
+  /** Called when the operations have changed. */
+  readonly onOperations: () => void;
   readonly random: () => number;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'debug' | 'error'>;
@@ -56,13 +62,27 @@ const CONTENDED: ReadonlySet<Outcome['kind']> = new Set<Outcome['kind']>([
   'notElected',
   'majorityLost',
 ]);
+/** A proposal may have been written, which a later leader would complete. */
+export const UNDECIDED: readonly Outcome['kind'][] = [
+  'majorityLost',
+  'late',
+  'paused',
+  'unanswered',
+  'coordinatorTimeout',
+  'coordinatorLost',
+];
 const RETRY_MS = { every: 100, for: 5000 };
 
 export class Cluster {
   readonly #options: ClusterOptions;
   readonly #core: CoreLoop;
   #seen: GroupState | null = null;
+  readonly #inOrder = createMutex();
+  /** Null until anything has been stored. */
+  #register: Register | null = null;
   #stored: Revision | null = null;
+  /** The version of the register that this host has on disk, and the revision in it. */
+  #durable = { version: 0, revision: 0 };
   /** Revision 0. Each load of the file yields new `groups`. */
   #ofFile: { readonly groups: unknown; readonly revision: Revision } | null = null;
   #cancelFounding: Cancel = () => undefined;
@@ -73,7 +93,7 @@ export class Cluster {
     const emitEvent: CoreLoopOptions['emitEvent'] = ({ kind }) => options.log.debug({ kind }, 'cluster event');
     this.#core = new CoreLoop(
       { ...options, config: this.#coreConfig(), emitEvent },
-      { afterSteps: () => void (this.#notice() && options.onChange()), perform: () => undefined },
+      { afterSteps: () => this.#afterSteps(), perform: () => undefined },
     );
     this.#notice();
   }
@@ -108,7 +128,15 @@ export class Cluster {
 
   /** The latest revision that this host would start from after a power cut. */
   durableRevision(): number {
-    return this.#core.state.durable.groupState?.value?.revision ?? 0;
+    const value = this.#core.state.durable.groupState?.value;
+    if (value !== undefined && value.revision !== this.#durable.version)
+      this.#durable = { version: value.revision, revision: unpackRegister(value).configuration.revision };
+    return this.#durable.revision;
+  }
+
+  /** The records of the operations, as `storeOperations` was given them; empty if there have been none. */
+  operations(): string {
+    return this.#register?.operations ?? '';
   }
 
   access(): AccessPolicy {
@@ -155,17 +183,63 @@ export class Cluster {
 
   /** Throws AppError E_CONFIG if the revision is too large. */
   async store(revision: Revision): Promise<Outcome> {
-    const outcome = await this.request({ kind: 'store', value: encodeRevision(revision) });
+    const configuration = encodeRevision(revision);
+    const outcome = await this.#write((current) =>
+      current.configuration.revision + 1 === revision.number ? { ...current, configuration } : null,
+    );
     const own = revision.history.at(-1);
     // Another leader may have completed it.
     const isStored = this.#stored?.history.some((entry) => isDeepStrictEqual(entry, own)) === true;
-    return isStored ? { kind: 'stored', revision: revision.number } : outcome;
+    return isStored
+      ? { kind: 'stored', revision: revision.number }
+      : (outcome ?? { kind: 'revisionConflict', revision: this.revision().number });
+  }
+
+  /**
+   * Stores the text that `change` returns, unless that is null. `change` is called again whenever another write comes first.
+   * @throws AppError E_TIMEOUT if the outcome is unknown, or another code if nothing was stored
+   */
+  async storeOperations(change: () => string | null): Promise<void> {
+    const outcome = await this.#write((current) => {
+      const operations = change();
+      return operations === null ? null : { ...current, operations };
+    });
+    if (outcome === null) return;
+    if (!UNDECIDED.includes(outcome.kind)) return void textOf(answerOf(outcome));
+    throw new AppError('E_TIMEOUT', 'the majority was lost while the operation was being stored', {
+      hint: 'When the majority is back, see: ts operation list',
+    });
   }
 
   close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelFounding();
     return this.#core.stop();
+  }
+
+  /** A compare-and-set of the register. Null if `change` has returned null. */
+  #write(change: (current: Register) => Register | null): Promise<Outcome | null> {
+    const { timers } = this.#options;
+    const versionOf = (): number => this.#core.state.record.groupState?.value?.revision ?? 0;
+    return this.#inOrder(async () => {
+      for (const untilMs = timers.nowMs() + RETRY_MS.for; ; ) {
+        const empty = { configuration: { revision: 0, level: this.revision().level, text: '' }, operations: '' };
+        const [version, next] = [versionOf(), change(this.#register ?? empty)];
+        if (next === null) return null;
+        const outcome = await this.request({ kind: 'store', value: packRegister(version + 1, next) });
+        if (outcome.kind !== 'revisionConflict' && outcome.kind !== 'stored') return outcome;
+        await pollUntil(timers, () => versionOf() > version, { timeoutMs: RETRY_MS.for, everyMs: 5 });
+        if (outcome.kind === 'stored') return outcome;
+        // The write that came first may be this one, completed by another leader.
+        if (timers.nowMs() >= untilMs || this.#isClosed) return { kind: 'late' };
+      }
+    });
+  }
+
+  #afterSteps(): void {
+    const operations = this.operations();
+    if (this.#notice()) this.#options.onChange();
+    if (this.operations() !== operations) this.#options.onOperations();
   }
 
   #coreConfig(): CoreLoopOptions['config'] {
@@ -178,8 +252,10 @@ export class Cluster {
     const [before, { groupState }] = [this.#seen, this.#core.state.record];
     if (groupState === before || groupState === null) return false;
     this.#seen = groupState;
-    const configuration = groupState.value;
-    if (configuration === undefined || isDeepStrictEqual(configuration, before?.value))
+    const [{ value }, earlier] = [groupState, this.#register?.configuration];
+    if (value !== undefined && !isDeepStrictEqual(value, before?.value)) this.#register = unpackRegister(value);
+    const configuration = this.#register?.configuration;
+    if (configuration === undefined || configuration.revision === 0 || isDeepStrictEqual(configuration, earlier))
       return !isDeepStrictEqual([groupState.voters, groupState.next], [before?.voters, before?.next]);
     const decoded = decodeRevision(configuration);
     if (decoded === null)

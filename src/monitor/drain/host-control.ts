@@ -78,7 +78,13 @@ export class HostController implements HostControl {
     for (const group of this.#options.groups.values()) this.notify(group);
   }
 
-  async drain(name: string, claim: DrainClaim, wanted: readonly ServerId[] | null = null): Promise<Answer> {
+  /** Null while the host is in service. */
+  drainOwner(): string | null {
+    return this.#record.drain?.owner ?? null;
+  }
+
+  /** Moves what this host leads in the group to other hosts; null if there is nothing. `wanted` is the new order. */
+  async drain(name: string, claim: DrainClaim, wanted: readonly ServerId[] | null): Promise<Answer | null> {
     this.#record.requireOwner(claim);
     const config = this.#options.config().groups.find((each) => each.name === name);
     const { needs_drain = false, blocker = null } = config === undefined ? {} : this.#evaluate(config);
@@ -90,23 +96,25 @@ export class HostController implements HostControl {
     const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
       const change: Change = wanted === null ? SWITCHOVER : { kind: 'order', order: wanted };
-      return needs_drain ? this.#options.submitToCore(name, change) : { isDone: true, text: NOTHING };
+      return needs_drain ? this.#options.submitToCore(name, change) : null;
     }
     await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
     return this.#options.submitToCore(name, { kind: 'order', order });
   }
 
-  async undrain(name: string, claim: DrainClaim): Promise<Answer> {
+  /** Null if there is nothing to undo. */
+  async undrain(name: string, claim: DrainClaim): Promise<Answer | null> {
     this.#record.requireOwner(claim);
     const reorder = this.#record.reorderOf(name);
     if (reorder === null) return this.#steerLocal(name, 'undrain');
     const order = this.#options.groups.get(name)?.snapshot().order;
     if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
     // Preserve an order that an operator set during the drain.
-    if (order.join() !== reorder.during.join()) return { isDone: true, text: NOTHING };
+    if (order.join() !== reorder.during.join()) return null;
     return this.#options.submitToCore(name, { kind: 'order', order: reorder.before });
   }
 
+  /** Asks a watched cluster to spread its leaders across its nodes. */
   rebalance(name: string): Promise<Answer> {
     const rebalance = this.#options.groups.get(name)?.steering?.rebalance;
     if (rebalance !== undefined) return this.#steer(name, rebalance);
@@ -117,6 +125,7 @@ export class HostController implements HostControl {
     });
   }
 
+  /** Changes the members of a watched cluster. E_BUSY names the step in progress: repeat the request. */
   async changeMembers(name: string, change: MemberChange, isDryRun: boolean): Promise<Answer> {
     const { groups, timers } = this.#options;
     const { kind, server } = change;
@@ -144,6 +153,12 @@ export class HostController implements HostControl {
     return within({ timers, timeoutMs: PROGRESS_MS, work: running.answer, onTimeout });
   }
 
+  /** Has this monitor probe all servers of the group at once. */
+  probeNow(name: string): void {
+    const group = this.#options.groups.get(name);
+    for (const server of group?.snapshot().order ?? []) group?.feed({ kind: 'connectionLost', server });
+  }
+
   #evaluate(config: GroupConfig): HostGroupDocument {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
@@ -166,11 +181,11 @@ export class HostController implements HostControl {
     return { ...named, needs_drain: local.some((server) => steering?.leads(server) === true), blocker };
   }
 
-  #steerLocal(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
+  #steerLocal(name: string, verb: 'drain' | 'undrain'): Promise<Answer | null> {
     const group = this.#options.groups.get(name);
     const [local] = group === undefined ? [] : localServers(group.snapshot());
     const steering = group?.steering;
-    if (local === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
+    if (local === undefined || steering === undefined) return Promise.resolve(null);
     return this.#steer(name, () => steering[verb](local.server));
   }
 
@@ -190,14 +205,11 @@ export class HostController implements HostControl {
       };
     } finally {
       this.#busy.delete(name);
-      // Triggers an immediate probe of all servers.
-      const group = this.#options.groups.get(name);
-      for (const server of group?.snapshot().order ?? []) group?.feed({ kind: 'connectionLost', server });
+      this.probeNow(name);
     }
   }
 }
 
-const NOTHING = 'Nothing to do.';
 const STARTING = 'the monitor is still starting';
 
 /** Moves the local server from first to last in the order; otherwise it would be marked failed after its restart. */

@@ -10,12 +10,17 @@ import { findLocalServer, isRunning } from '../../api/probe.js';
 import type { GroupConfig } from '../../config/config.js';
 import { minServers } from '../../config/min-servers.js';
 import type { Job } from '../../engines/contract/jobs.js';
-import { engineOf } from '../../engines/registry.js';
+import type { EngineKind } from '../../engines/contract/engine-kind.js';
 import { AppError } from '../../platform/errors.js';
 import { canVerify, expires, restoreIn, sourcesIn, type BackupFacts } from './backup-policy.js';
 
+/** The settings of a group, and its engine. */
+export interface JobConfig extends GroupConfig {
+  readonly kind: EngineKind;
+}
+
 export interface JobSituation {
-  readonly config: GroupConfig;
+  readonly config: JobConfig;
   readonly snapshot: GroupSnapshot;
   readonly facts: BackupFacts;
   /** The cluster configuration, to be stored with a backup. */
@@ -23,18 +28,17 @@ export interface JobSituation {
 }
 
 /** The jobs that the group's local server runs. `quorate-backup` runs all others. */
-export function serverJobsOf({ engine, engineKeys, isWatched, backup }: GroupConfig): readonly Job['kind'][] {
-  const kind = engineOf(engine);
+export function serverJobsOf({ kind, engineKeys, isWatched, backup }: JobConfig): readonly Job['kind'][] {
   const jobs = kind.elects === 'servers' || isWatched ? [] : (kind.jobs?.(engineKeys) ?? []);
   return (backup?.command.length ?? 0) === 0 ? jobs : jobs.filter((job) => !ABOUT_BACKUPS.includes(job));
 }
 
 const ABOUT_BACKUPS: readonly Job['kind'][] = ['list', 'backup', 'expire', 'verify', 'configuration'];
 
-export function backupMethodOf(config: GroupConfig): BackupsDocument['method'] {
+export function backupMethodOf(config: JobConfig): BackupsDocument['method'] {
   if ((config.backup?.command.length ?? 0) > 0) return 'command';
   if (serverJobsOf(config).includes('backup')) return 'repository';
-  return 'backupTool' in engineOf(config.engine) ? 'files' : null;
+  return 'backupTool' in config.kind ? 'files' : null;
 }
 
 /** Throws like `JobRunner.start`. */
@@ -64,7 +68,7 @@ function requireMethod({ config, facts }: JobSituation): void {
 
 function restoreJob(kind: 'prepare' | 'save' | 'load', backup: string | null, situation: JobSituation): Job {
   const { config, snapshot, facts, configuration } = situation;
-  const isOfEngine = serverJobsOf(config).includes('load') || 'backupTool' in engineOf(config.engine);
+  const isOfEngine = serverJobsOf(config).includes('load') || 'backupTool' in config.kind;
   if (config.isWatched || !isOfEngine || (backup !== null && facts.method === 'command'))
     throw unsupported(`the data of ${config.name} must be restored with its own tools`, 'backups.md#other-engines');
   if (backup !== null) requireMethod(situation);
@@ -134,5 +138,5 @@ function unsupported(message: string, guide: string): AppError {
 }
 
 function restoreInProgress(): AppError {
-  return new AppError('E_CONFLICT', 'a restore is in progress', { hint: 'See ts show server.' });
+  return new AppError('E_CONFLICT', 'a restore is in progress', { hint: 'See ts operation show.' });
 }

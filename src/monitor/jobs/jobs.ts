@@ -13,7 +13,6 @@ import type { ClusterDocument } from '../../config/file/document.js';
 import type { GroupConfig } from '../../config/config.js';
 import { DEFAULT_BACKUP_SETTINGS } from '../../config/file/schema.js';
 import type { Backup, Job, JobControl, JobResult } from '../../engines/contract/jobs.js';
-import { engineOf } from '../../engines/registry.js';
 import { runInWorker, type WorkerRequest } from '../../host/backups/worker-link.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Resolver } from '../../platform/endpoint/resolver.js';
@@ -22,6 +21,7 @@ import { createMutex } from '../../platform/mutex.js';
 import { mapInSlices, pause, within, type Cancel, type Timers } from '../../platform/timers.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { isoTime } from '../../platform/values/times.js';
+import type { Environment } from '../environment.js';
 import {
   backupSummary,
   dueJob,
@@ -38,9 +38,9 @@ import {
   type BackupReport,
   type BackupReportsOptions,
 } from './backup-reports.js';
-import { backupMethodOf, jobFor, serverJobsOf } from './job-checks.js';
+import { backupMethodOf, jobFor, serverJobsOf, type JobConfig } from './job-checks.js';
 
-export interface JobsOptions extends Omit<BackupReportsOptions, 'file'> {
+export interface JobsOptions extends Omit<BackupReportsOptions, 'file'>, Pick<Environment, 'engineOf'> {
   /** The monitor's `data_dir`. */
   readonly directory: string;
   readonly groups: {
@@ -147,6 +147,18 @@ export class Jobs implements JobRunner {
     return started?.document;
   }
 
+  /** Waits for the end of a job that has just been started. Rejects with AppError E_ENGINE_OPERATION if it fails. */
+  async finish({ id }: JobDocument, { signal, onPercent }: Partial<JobControl> = {}): Promise<JobDocument> {
+    const started = this.#byId.get(id);
+    for (let job = await this.find(id); ; job = await this.find(id)) {
+      if (job?.state === 'done') return job;
+      if (job?.state !== 'running')
+        throw new AppError('E_ENGINE_OPERATION', `the ${job?.kind} job has failed: ${job?.text}`);
+      if (job.percent !== null) onPercent?.(job.percent);
+      if (signal?.aborted === true) started?.control.abort(new Error('its operation was cancelled'));
+    }
+  }
+
   async backups(group: string): Promise<BackupsDocument> {
     await this.#list(group).catch((cause: unknown) => {
       throw new AppError('E_ENGINE_OPERATION', `cannot list the backups of ${group}: ${errorMessage(cause)}`, {
@@ -167,7 +179,7 @@ export class Jobs implements JobRunner {
     const config = groups.settings(group);
     const isConcerned =
       config?.backup !== undefined || hosts().some((host) => this.reports.of(group, host) !== undefined);
-    return config !== undefined && isConcerned ? backupSummary(this.#factsOf(config)) : undefined;
+    return config !== undefined && isConcerned ? backupSummary(this.#factsOf(this.#configOf(group))) : undefined;
   }
 
   close(): Promise<void> {
@@ -184,7 +196,7 @@ export class Jobs implements JobRunner {
       // The others wait for a first report.
       if (this.reports.of(group) === undefined) this.#report(group, {});
     }
-    const config = groups.settings(group);
+    const config = groups.settings(group) && this.#configOf(group);
     if (config === undefined || this.#running.has(group) || timers.nowMs() < (this.#quietUntilMs.get(group) ?? 0))
       return;
     try {
@@ -196,7 +208,7 @@ export class Jobs implements JobRunner {
     }
   }
 
-  #discard(config: GroupConfig): Job | null {
+  #discard(config: JobConfig): Job | null {
     const { name } = config;
     if (this.#discarded.has(name) || this.#options.timers.nowMs() - this.#startedAtMs < AFTER_REQUEST_MS) return null;
     const snapshot = this.#snapshotOf(name);
@@ -206,7 +218,7 @@ export class Jobs implements JobRunner {
   }
 
   /** The backups of an unreachable host may be lost, so they do not count. A repository is left to its last writer. */
-  #expiry(config: GroupConfig): Job | null {
+  #expiry(config: JobConfig): Job | null {
     const { self, hosts, isLinked } = this.#options;
     const reachable = hosts().filter((host) => host === self || isLinked(host));
     const [facts, own = EMPTY_REPORT] = [this.#factsOf(config, reachable), this.reports.of(config.name)];
@@ -313,7 +325,7 @@ export class Jobs implements JobRunner {
     return listing;
   }
 
-  #mayHaveBackups(config: GroupConfig): boolean {
+  #mayHaveBackups(config: JobConfig): boolean {
     const method = backupMethodOf(config);
     if (method === 'repository') return findLocalServer(this.#snapshotOf(config.name)) !== null;
     const isKnown = config.backup?.directory !== undefined || (this.reports.of(config.name)?.backups.length ?? 0) > 0;
@@ -341,7 +353,7 @@ export class Jobs implements JobRunner {
     }
   }
 
-  async #workerRequest(config: GroupConfig, job: Job, local: ServerId | null): Promise<WorkerRequest> {
+  async #workerRequest(config: JobConfig, job: Job, local: ServerId | null): Promise<WorkerRequest> {
     const { resolver, runId } = this.#options;
     const { name: group, engine, engineKeys, auth, tls, backup: settings = DEFAULT_BACKUP_SETTINGS } = config;
     const server = 'source' in job ? job.source : local;
@@ -362,7 +374,7 @@ export class Jobs implements JobRunner {
     };
   }
 
-  #directoryOf({ name, backup }: GroupConfig): string {
+  #directoryOf({ name, backup }: JobConfig): string {
     return resolve(backup?.directory ?? join(this.#options.directory, 'backups'), name);
   }
 
@@ -370,8 +382,8 @@ export class Jobs implements JobRunner {
     if (!this.#closing.signal.aborted) this.reports.update(group, changes);
   }
 
-  #factsOf(config: GroupConfig, hosts = this.#options.hosts()): BackupFacts {
-    const [kind, method] = [engineOf(config.engine), backupMethodOf(config)];
+  #factsOf(config: JobConfig, hosts = this.#options.hosts()): BackupFacts {
+    const [kind, method] = [config.kind, backupMethodOf(config)];
     const reports = new Map<MonitorId, BackupReport>();
     for (const host of hosts) {
       const report = this.reports.of(config.name, host);
@@ -389,8 +401,9 @@ export class Jobs implements JobRunner {
     };
   }
 
-  #configOf(group: string): GroupConfig {
-    return this.#options.groups.settings(group) ?? stopped(group);
+  #configOf(group: string): JobConfig {
+    const config = this.#options.groups.settings(group) ?? stopped(group);
+    return { ...config, kind: this.#options.engineOf(config.engine) };
   }
 
   #snapshotOf(group: string): GroupSnapshot {

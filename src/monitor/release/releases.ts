@@ -6,7 +6,6 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { CLUSTER, hostOf, serverId, type GroupState, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import type { HostFinding } from '../../api/config.js';
-import type { ReleasedServer } from '../../api/release.js';
 import { isWatched } from '../../config/checks/watched-checks.js';
 import { serversIn, type Named } from '../../config/file/document.js';
 import { earlierDocuments, groupKey, groupNameOf, type Revision } from '../../config/cluster/revision.js';
@@ -56,6 +55,13 @@ const MAX_PROBLEM_LENGTH = 600;
 
 const reportSchema = z.object({ revision: z.int(), records: z.array(releaseRecordSchema) });
 const fileSchema = z.array(z.object({ entry: z.looseObject({ name: z.string() }), record: releaseRecordSchema }));
+
+export interface ReleasedServer {
+  readonly server: ServerId;
+  readonly isReleased: boolean;
+  /** Why it is not released, or what remains for the operator; null if there is nothing to say. */
+  readonly problem: string | null;
+}
 
 interface Release {
   /** The group's shared settings. */
@@ -133,7 +139,7 @@ export class Releases {
         .flatMap(({ records }) => records.flatMap((record) => (record.key === key ? record.results : [])))
         .filter((result) => result.server === server);
       const found = results.find(({ isReleased }) => isReleased) ?? results[0];
-      return { server, is_released: found?.isReleased ?? false, problem: found?.problem ?? null };
+      return { server, isReleased: found?.isReleased ?? false, problem: found?.problem ?? null };
     };
     return new Map(
       this.#releases.map(({ entry, record }) => [entry.name, record.servers.map((each) => describe(record.key, each))]),

@@ -1,12 +1,11 @@
 // Coordinates a rotation (docs/internals/adr/0082-rotation.md). No host takes a step until all have completed the one
-// before. The coordinator keeps no state: each request repeats the steps from the first, so any monitor can resume.
+// before. The coordinator keeps no state: each step repeats the earlier ones, so any monitor can continue.
 
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { hostOf, type MonitorId } from '../../../sentinel/index.js';
 import type { HostFinding } from '../../api/config.js';
-import { REQUESTED_STEPS, type RotationDocument, type RotationRequest } from '../../api/rotation.js';
 import type { Caller, PeerChannel } from '../../net/peers/channel.js';
 import type { LinkFailure } from '../../net/peers/peer.js';
 import { AppError } from '../../platform/errors.js';
@@ -14,7 +13,7 @@ import { createMutex } from '../../platform/mutex.js';
 import { seal } from '../../platform/seal.js';
 import { whyNotRotatable } from '../../platform/secrets.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { credentialText, rotateCommand, stepText } from '../../texts/rotation-text.js';
+import { credentialText, rotateCommand } from '../../texts/rotation-text.js';
 import { RotationSteps, type RotationStepsOptions } from './rotation-steps.js';
 
 export interface RotationOptions extends RotationStepsOptions {
@@ -30,6 +29,29 @@ export interface RotationOptions extends RotationStepsOptions {
 
 const POLL_MS = 2000;
 
+export const STEPS = ['add', 'prefer', 'finish'] as const;
+
+/** Identifies a rotation, without its value. */
+export const rotationSchema = z.object({
+  /** Null for the cluster secret. */
+  group: z.nullable(z.string()),
+  number: z.int(),
+  /** Names the value that the operator has given in the memory of the monitor that received it. Null: generate one. */
+  ticket: z.nullable(z.string()),
+});
+type Planned = z.output<typeof rotationSchema>;
+
+export interface RotationRequest {
+  readonly group: string | null;
+  /** The new value. Null: generate one, or continue with that of the unfinished rotation. */
+  readonly sealed: string | null;
+  /** False if only an unfinished rotation may be continued. */
+  readonly begins: boolean;
+}
+
+/** Plans that were refused or were dry runs leave values, too. */
+const MAX_TICKETS = 16;
+
 /** What follows `add` for each requested step. */
 const LATER_STEPS = { add: [], prefer: ['prefer', 'verify'], finish: ['prefer', 'verify', 'finish'] } as const;
 
@@ -44,7 +66,7 @@ const stateSchema = z.object({
   user: z.nullable(z.string()),
   /** Of its latest rotation; 0 and `finish` if it has had none. */
   number: z.int(),
-  step: z.enum(REQUESTED_STEPS),
+  step: z.enum(STEPS),
   /** The value that it is rotating to. Otherwise the one in use, which only its own monitor is told. */
   sealed: z.optional(z.string()),
 });
@@ -60,6 +82,7 @@ export class Rotation {
   readonly #steps: RotationSteps;
   readonly #inOrder = createMutex();
   readonly #order: Caller<Order, Reply>;
+  readonly #given = new Map<string, string>();
   #findings: readonly HostFinding[] = [];
   #cancelPoll: Cancel = () => undefined;
 
@@ -85,16 +108,45 @@ export class Rotation {
     return this.#findings;
   }
 
-  async rotate(request: RotationRequest): Promise<RotationDocument> {
-    const { group, step, isDryRun } = request;
+  /** Checks all hosts, and changes nothing. Returns the rotation to begin or to take further, or why there is none. */
+  async plan({ group, sealed, begins }: RotationRequest): Promise<(Planned & { isResumed: boolean }) | string> {
+    const given = sealed === null ? null : this.#unseal(sealed);
+    const problem = given === null ? null : whyNotRotatable(given, group === null);
+    if (problem !== null) throw new AppError('E_USAGE', `the new value ${problem}`);
     const states = await this.#checkHosts(group);
-    const plan = this.#plan(request, states);
-    const document = { done: !isDryRun, step };
-    if (typeof plan === 'string') return { ...document, step: 'none', text: `Nothing to change: ${plan}.` };
-    const verb = step === 'finish' ? 'finish' : plan.isResumed ? 'resume' : 'begin';
-    if (isDryRun)
-      return { ...document, text: `All hosts are ready. This would ${verb} the rotation of ${credentialText(group)}.` };
-    const { number, next } = plan;
+    const number = Math.max(0, ...states.map((state) => state.number));
+    const latest = states.filter((state) => state.number === number);
+    const unfinished = latest.find((state) => state.step !== 'finish');
+    if (unfinished === undefined) {
+      if (!begins) return `no rotation of ${credentialText(group)} is unfinished`;
+      const inUse = states.find(({ host }) => host === this.#options.self)?.sealed;
+      if (inUse !== undefined && this.#unseal(inUse) === given) return `that is ${credentialText(group)} already`;
+      return { group, number: number + 1, ticket: this.#ticketFor(group, given), isResumed: false };
+    }
+    const hint = `First complete that rotation. Run: ${rotateCommand(group)}`;
+    if (given !== null && given !== this.#unseal(unfinished.sealed ?? ''))
+      throw new AppError('E_CONFLICT', `${credentialText(group)} is being rotated to another value`, { hint });
+    if (!begins && latest.every((state) => state.step === 'add'))
+      throw new AppError('E_NOT_READY', 'an interrupted rotation has not put the new password in use yet', { hint });
+    return { group, number, ticket: null, isResumed: true };
+  }
+
+  /** Takes all hosts through the step. Does nothing if that rotation is over. */
+  async advance({ group, number, ticket }: Planned, step: (typeof STEPS)[number]): Promise<void> {
+    const states = await this.#checkHosts(group);
+    const reached = states.filter((state) => state.number >= number);
+    const unfinished = reached.find((state) => state.number === number && state.step !== 'finish');
+    if (reached.length > 0 && unfinished === undefined) return;
+    const fresh = ticket === null ? randomBytes(32).toString('hex') : this.#given.get(ticket);
+    const next = unfinished === undefined ? fresh : this.#unseal(unfinished.sealed ?? '');
+    if (next === undefined) {
+      const hint = 'Nothing was changed. Repeat the command.';
+      throw new AppError(
+        'E_ENGINE_OPERATION',
+        'the monitor that had the new value stopped before any host had stored it',
+        { hint },
+      );
+    }
     // In the same order on every monitor: of two rotations that begin together, the first host admits only one.
     for (const { host, publicKey } of states)
       await this.#ask(host, { step: 'add', group, number, sealed: this.#seal(next, publicKey) });
@@ -103,7 +155,6 @@ export class Rotation {
       if (later === 'verify' && group !== null) await this.#options.storePassword(group, next);
       for (const { host } of states) await this.#ask(host, { step: later, group, number });
     }
-    return { ...document, text: stepText(group, step) };
   }
 
   /** The hosts that need the credential, sorted. */
@@ -123,36 +174,20 @@ export class Rotation {
     });
   }
 
-  /** The rotation to take further, or why there is none. */
-  #plan({ group, step, sealed }: RotationRequest, states: readonly HostState[]) {
-    const given = sealed === null ? null : this.#unseal(sealed);
-    const problem = given === null ? null : whyNotRotatable(given, group === null);
-    if (problem !== null) throw new AppError('E_USAGE', `the new value ${problem}`);
-    const number = Math.max(0, ...states.map((state) => state.number));
-    const latest = states.filter((state) => state.number === number);
-    const unfinished = latest.find((state) => state.step !== 'finish');
-    if (unfinished === undefined) {
-      if (step !== 'add') return `no rotation of ${credentialText(group)} is unfinished`;
-      const inUse = states.find(({ host }) => host === this.#options.self)?.sealed;
-      if (inUse !== undefined && this.#unseal(inUse) === given) return `that is ${credentialText(group)} already`;
-      if (given === null && group !== null && this.#options.hasStoredPassword(group)) {
-        throw new AppError(
-          'E_USAGE',
-          `the cluster holds the password of ${group}, and would never show a generated one`,
-          {
-            hint: 'Nothing was changed. Give the new password with --password-file.',
-          },
-        );
-      }
-      return { number: number + 1, next: given ?? randomBytes(32).toString('hex'), isResumed: false };
+  #ticketFor(group: string | null, given: string | null): string | null {
+    if (given === null && group !== null && this.#options.hasStoredPassword(group)) {
+      const hint = 'Nothing was changed. Give the new password with --password-file.';
+      throw new AppError(
+        'E_USAGE',
+        `the cluster holds the password of ${group}, and would never show a generated one`,
+        { hint },
+      );
     }
-    const next = this.#unseal(unfinished.sealed ?? '');
-    const hint = `First complete that rotation. Run: ${rotateCommand(group)}`;
-    if (given !== null && given !== next)
-      throw new AppError('E_CONFLICT', `${credentialText(group)} is being rotated to another value`, { hint });
-    if (step === 'finish' && group !== null && latest.every((state) => state.step === 'add'))
-      throw new AppError('E_NOT_READY', 'an interrupted rotation has not put the new password in use yet', { hint });
-    return { number, next, isResumed: true };
+    if (given === null) return null;
+    const ticket = randomBytes(8).toString('hex');
+    this.#given.set(ticket, given);
+    for (const old of [...this.#given.keys()].slice(0, -MAX_TICKETS)) this.#given.delete(old);
+    return ticket;
   }
 
   /** Rejects with the host's problem, or if it does not respond. */

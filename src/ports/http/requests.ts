@@ -4,29 +4,20 @@
 import { isUtf8 } from 'node:buffer';
 import type { Request, RequestHandler } from 'express';
 import * as z from 'zod/mini';
-import {
-  MAX_MEMBERS,
-  monitorId,
-  serverId,
-  type Change,
-  type GroupSnapshot,
-  type MonitorId,
-  type PreviewedChange,
-  type ServerId,
-} from '../../../sentinel/index.js';
-import type { HostChange } from '../../api/config.js';
+import { MAX_MEMBERS, type GroupSnapshot, type PreviewedChange } from '../../../sentinel/index.js';
 import { REQUESTED_JOBS } from '../../api/job.js';
-import { REQUESTED_STEPS } from '../../api/rotation.js';
+import { resolveServer } from '../../api/member-changes.js';
+import { OPERATION_KINDS } from '../../api/operation.js';
 import { AUTHORIZATION_QUERY, KEY_NAME } from '../../api/signed-request.js';
-import type { Supervisor } from '../../api/supervisor.js';
 import { ROLES } from '../../config/cluster/access.js';
 import { permitSchema } from '../../config/permits.js';
 import { BACKUP_NAME } from '../../engines/contract/jobs.js';
-import { joinAddress, parseAddress, readHost, splitAddress } from '../../platform/endpoint/host-port.js';
+import { readHost } from '../../platform/endpoint/host-port.js';
 import { MAX_REVISION_BYTES } from '../../config/cluster/revision.js';
 import { AppError } from '../../platform/errors.js';
 import { printable } from '../../platform/values/printable.js';
 import { duration } from '../../platform/values/quantity.js';
+import { readIsoTime } from '../../platform/values/times.js';
 
 export interface BodySchema<Body> {
   /** The error message of a field completes a sentence that begins with the field's name. */
@@ -64,6 +55,8 @@ export function requireText(body: Buffer): void {
   });
 }
 
+const FLAG_ERROR = 'must be true or false';
+const yesField = z.prefault(z.union([z.boolean(), z.string()], FLAG_ERROR), false);
 const addressField = z.string('must be an address');
 
 function lineField(minLength: number, maxLength: number) {
@@ -96,30 +89,14 @@ const backupField = z.string(NOT_A_BACKUP).check(z.regex(BACKUP_NAME, NOT_A_BACK
 
 export const jobBody = {
   schema: z.strictObject({
-    /** `backup`, `verify`, `configuration` (the one stored with a backup) or `restart`. These need `admin`: `reinit`, and the steps of a restore, `prepare`, `save` and `load`. */
+    /** `backup`, `verify`, or `configuration` for the one that is stored with a backup. */
     kind: z.enum(REQUESTED_JOBS, `must be one of ${REQUESTED_JOBS.join(', ')}`),
-    /** The ID of a backup. For `prepare` with pgBackRest, also `latest` or a time in UTC. */
+    /** The ID of a backup. */
     backup: z.optional(backupField),
-    /** Takes a replica out of service even if the master needs it. */
-    force: z.optional(z.boolean('must be true or false')),
     /** Only checks whether the job would start. */
     dry_run: z.optional(z.boolean('must be true or false')),
   }),
   example: '{"kind": "backup"}',
-};
-
-export const restoreBody = {
-  schema: z.strictObject({
-    /** The server that gets the new data, and becomes master. */
-    server: addressField,
-    /** The server whose present data is saved. */
-    saved: addressField,
-    /** As for the job `prepare`. Null if the server has the new data already. */
-    backup: z.nullable(backupField),
-    /** `saving` begins the restore, `loading` follows the job `save`, and `loaded` the job `load`. A forced failover to `server` comes next. */
-    step: z.enum(['saving', 'loading', 'loaded'], 'must be saving, loading or loaded'),
-  }),
-  example: '{"server": "10.0.0.6", "saved": "10.0.0.5", "backup": null, "step": "saving"}',
 };
 
 export const pauseBody = {
@@ -133,43 +110,6 @@ export const pauseBody = {
   hints: { for: 'For example: 30m', reason: 'For example: new disks' },
 };
 
-export const drainBody = {
-  schema: z.pipe(
-    z.strictObject({
-      /** Who is draining the host. One line of at most 128 characters. */
-      owner: z.prefault(lineField(1, 128), 'api'),
-      /** One line of at most 4096 characters. */
-      reason: z.prefault(lineField(0, 4096), ''),
-      /** Overrides a drain by another owner. */
-      force: z.prefault(z.boolean('must be true or false'), false),
-    }),
-    z.transform(({ owner, reason, force }) => ({ owner, reason, isForced: force })),
-  ),
-  example: '{"owner": "alice", "reason": "new kernel", "force": false}',
-};
-
-export const groupDrainBody = {
-  schema: z.strictObject({
-    /** Who is draining the host. One line of at most 128 characters. */
-    owner: z.prefault(lineField(1, 128), 'api'),
-    /** One line of at most 4096 characters. */
-    reason: z.prefault(lineField(0, 4096), ''),
-    /** Overrides a drain by another owner. */
-    force: z.prefault(z.boolean('must be true or false'), false),
-    /** The preferred successor. Ignored unless it is a [candidate](#placement). */
-    to: z.optional(addressField),
-  }),
-  example: '{"owner": "alice", "to": "10.0.0.6"}',
-};
-
-export const rebalanceBody = {
-  schema: z.strictObject({
-    /** For a led group: the [candidate](#placement) to switch over to. Omit it for RabbitMQ. */
-    to: z.optional(addressField),
-  }),
-  example: '{"to": "10.0.0.6"}',
-};
-
 const ORDER_ERROR = `must be a list of 1 to ${MAX_MEMBERS} addresses`;
 
 export const orderBody = {
@@ -178,6 +118,8 @@ export const orderBody = {
     order: z
       .array(z.string(ORDER_ERROR), ORDER_ERROR)
       .check(z.minLength(1, ORDER_ERROR), z.maxLength(MAX_MEMBERS, ORDER_ERROR)),
+    /** [Confirms](#confirmations) what a switchover would discard. */
+    yes: yesField,
   }),
   example: '{"order": ["10.0.0.6", "10.0.0.5", "10.0.0.7"]}',
 };
@@ -190,12 +132,14 @@ const BYTES_ERROR = 'must be a whole number, 0 or more';
 
 export const failoverBody = {
   schema: z.strictObject({
-    /** How many bytes of acknowledged writes may be lost; none by default. The three fields are mutually exclusive. */
+    /** How many bytes of acknowledged writes may be lost; none by default. This field, `force` and `planned` are mutually exclusive. */
     accept_loss_bytes: z.optional(z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR))),
     /** If the master is lost, promotes this server regardless of its data. */
     force: z.optional(addressField),
     /** Allows only a switchover, so the request is refused if the master is down. */
     planned: z.optional(z.literal(true, 'must be true')),
+    /** [Confirms](#confirmations) what a switchover would discard. */
+    yes: yesField,
   }),
   example: '{"accept_loss_bytes": 0}',
   hints: {
@@ -205,7 +149,10 @@ export const failoverBody = {
   },
 };
 
-export function failoverChange(body: BodyOf<typeof failoverBody>, { order }: GroupSnapshot): PreviewedChange {
+export function failoverChange(
+  { yes: _yes, ...body }: Partial<BodyOf<typeof failoverBody>>,
+  { order }: GroupSnapshot,
+): PreviewedChange {
   if (Object.keys(body).length > 1) {
     throw new AppError('E_USAGE', '"accept_loss_bytes", "force" and "planned" are mutually exclusive', {
       hint: 'Send at most one of them.',
@@ -230,33 +177,6 @@ export const addBody = {
   example: '{"host": "10.0.0.8", "before": "10.0.0.6"}',
 };
 
-/** The new monitor gets this monitor's RESP port. The server's port defaults to that of the other servers. */
-export function addChange({ host, arbiter, before }: BodyOf<typeof addBody>, snapshot: GroupSnapshot): Change {
-  const text = host ?? arbiter;
-  if (text === undefined || (host !== undefined && arbiter !== undefined)) {
-    throw new AppError('E_USAGE', 'exactly one of "host" and "arbiter" is required', {
-      hint: 'Send {"host": "10.0.0.8"} or {"arbiter": "10.0.0.8"}.',
-    });
-  }
-  const address = parseAddress(text);
-  const monitor = monitorId(joinAddress(address.host, splitAddress(snapshot.self).port));
-  if (host === undefined) return { kind: 'add', monitor, server: null, before: null };
-  const server = serverId(joinAddress(address.host, address.port ?? usualPort(snapshot)));
-  return { kind: 'add', monitor, server, before: serverAt(snapshot, before) };
-}
-
-export const nativeMemberBody = {
-  schema: z.strictObject({
-    /** `add` or `remove`. Send an addition to the monitor on the server's host, if there is one. */
-    change: z.enum(['add', 'remove'], 'must be add or remove'),
-    /** A server that the group lists. */
-    server: addressField,
-    /** Only checks the change, and lists its steps. */
-    dry_run: z.optional(z.boolean('must be true or false')),
-  }),
-  example: '{"change": "add", "server": "10.0.0.8"}',
-};
-
 export const hostBody = {
   schema: z.strictObject({
     /** The host. The monitor of a new one must have the same `resp_port` as this one. */
@@ -264,30 +184,6 @@ export const hostBody = {
   }),
   example: '{"host": "10.0.0.7"}',
 };
-
-/** Also matches a former member, so that the request can be repeated. */
-export function removeChange({ host: text }: BodyOf<typeof hostBody>, snapshot: GroupSnapshot): Change {
-  const { host } = parseAddress(text);
-  const former = snapshot.former.findLast((each) => isOn(host, each.monitor) || isOn(host, each.server));
-  return {
-    kind: 'remove',
-    monitor:
-      monitorAt(snapshot, host) ?? former?.monitor ?? monitorId(joinAddress(host, splitAddress(snapshot.self).port)),
-    server: serverAt(snapshot, text) ?? former?.server ?? null,
-  };
-}
-
-export function hostChange(
-  kind: 'add' | 'remove',
-  body: BodyOf<typeof hostBody>,
-  { monitor, cluster }: Supervisor,
-): HostChange {
-  const { host } = parseAddress(body.host);
-  const known = cluster.hosts().find((each) => isOn(host, each.monitor))?.monitor;
-  return { kind, monitor: monitorId(known ?? joinAddress(host, splitAddress(monitor).port)) };
-}
-
-const FLAG_ERROR = 'must be true or false';
 
 export const removeMemberBody = {
   schema: z.strictObject({
@@ -327,8 +223,8 @@ export const configBody = {
     reason: reasonField,
     /** Accepts a change that would stop writes or end a guarantee. */
     force: flagField,
-    /** Confirms a change that weakens durability, fencing or backups. */
-    yes: flagField,
+    /** [Confirms](#confirmations) a change that weakens durability, fencing or backups. */
+    yes: yesField,
     /** Validates the change on all reachable hosts, but does not store it. */
     dry_run: flagField,
   }),
@@ -383,20 +279,6 @@ export const anonymousBody = {
   hints: { anonymous: 'For example: deny' },
 };
 
-export const releaseBody = {
-  schema: z.strictObject({
-    /** Omit it to release all groups. */
-    group: z.optional(z.string('must be the name of a group')),
-    /** For the history. One line of at most 256 characters. */
-    reason: reasonField,
-    /** Proceeds although a host or server is unreachable, or although clients would lose an address or a master. */
-    force: flagField,
-    /** Describes the release, but changes nothing. */
-    dry_run: flagField,
-  }),
-  example: '{"group": "telemetry"}',
-};
-
 export const finishBody = {
   schema: z.strictObject({
     /** For the history. One line of at most 256 characters. */
@@ -407,18 +289,80 @@ export const finishBody = {
   example: '{"dry_run": true}',
 };
 
-export const rotateBody = {
+const switchField = z.optional(z.boolean(FLAG_ERROR));
+const wholeField = (min: number, max: number) => {
+  const error = `must be a whole number from ${min} to ${max}`;
+  return z.int(error).check(z.gte(min, error), z.lte(max, error));
+};
+const TIME_ERROR = 'must be a time in ISO 8601';
+
+export const operationBody = {
   schema: z.strictObject({
-    /** The group whose password is rotated. Omit it for the cluster secret. */
+    /** One of the [kinds of operations](../concepts/operations.md#kinds). A field that does not apply to it is refused. */
+    kind: z.enum(OPERATION_KINDS, `must be one of ${OPERATION_KINDS.join(', ')}`),
+    /** It may be omitted if there is only one. For `rotate`, omitting it selects the cluster secret; for `release` and the changes of hosts, all groups. */
     group: z.optional(z.string('must be the name of a group')),
-    /** The last [step](../guides/secret.md#how-a-rotation-works) to take. Only `add` begins a rotation. */
-    step: z.enum(REQUESTED_STEPS, 'must be add, prefer or finish'),
-    /** The new value, as `ts` encrypts it. By default one is generated. */
+    /** The host or server that it concerns. For `switchover`, the new master. */
+    host: z.optional(addressField),
+    /** For `replace-host`: the host that takes its place. */
+    new_host: z.optional(addressField),
+    /** For `add-host`: the host gets no servers. */
+    arbiter: switchField,
+    /** For `restore`: the ID of a backup, `latest`, or with pgBackRest a time in UTC. */
+    backup: z.optional(backupField),
+    /** For `restore`: also restores the group's shared settings. */
+    settings: switchField,
+    /** For `restart`: restarts the master without a switchover. */
+    in_place: switchField,
+    /** For `switchover`, which requires it: when to begin, in ISO 8601. */
+    at: z.optional(z.pipe(z.pipe(z.string(TIME_ERROR), z.transform(readIsoTime)), z.number(TIME_ERROR))),
+    /** For `drain` and `undrain`: the owner of the drain. One line of at most 128 characters; `api` by default. */
+    owner: z.optional(lineField(1, 128)),
+    /** For `drain` and `release`. One line of at most 256 characters. */
+    reason: z.optional(lineField(0, 256)),
+    /** For `drain`, `undrain`, `rolling` and `rebalance`: how many groups change at a time; 16 by default, and at most 32. */
+    parallel: z.optional(wholeField(1, 32)),
+    /** For the same kinds: evens out the masters. */
+    spread: switchField,
+    /** For `rolling`: continues where the latest one has stopped. */
+    resume: switchField,
+    /** For `rolling`: stops all hosts first. */
+    full_stop: switchField,
+    /** For `rotate`: the new value, as `ts` encrypts it. By default one is generated. */
     sealed: z.optional(sealedField),
-    /** Checks all hosts, but changes nothing. */
+    /** For `rotate`: stops accepting the old password. */
+    finish: switchField,
+    /** How many seconds a step may wait for servers or hosts; 600 by default. */
+    timeout: z.optional(wholeField(0, 9_999_999)),
+    /** Accepts a risk, as `--force` of the command does. */
+    force: switchField,
+    /** [Confirms](#confirmations) what it would discard. */
+    yes: yesField,
+    /** Returns the plan, but submits nothing. */
     dry_run: flagField,
   }),
-  example: '{"group": "telemetry", "step": "add"}',
+  example: '{"kind": "drain", "host": "10.0.0.5", "owner": "alice"}',
+  secrets: ['sealed'],
+};
+
+export const cancelBody = {
+  schema: z.strictObject({
+    /** Ends it at once, without waiting for its step or undoing anything. */
+    force: flagField,
+    /** Returns the operation as a cancellation would leave it, but changes nothing. */
+    dry_run: flagField,
+  }),
+  example: '{}',
+};
+
+export const continueBody = {
+  schema: z.strictObject({
+    /** The step that waits for the command. */
+    step: wholeField(1, 10_000),
+    /** Why the command has failed, which ends the operation. Omit it after a success. */
+    problem: z.optional(lineField(1, 1000)),
+  }),
+  example: '{"step": 2}',
 };
 
 const hexField = (digits: number) => {
@@ -466,46 +410,6 @@ export const joinBody = {
   secrets: ['proof', 'public_key'],
 };
 
-function usualPort({ order }: GroupSnapshot): number {
-  const ports = [...new Set(order.map((server) => splitAddress(server).port))];
-  const [only] = ports;
-  if (only !== undefined && ports.length === 1) return only;
-  throw new AppError('E_USAGE', 'the servers of this group have several ports', { hint: 'Use HOST:PORT.' });
-}
-
-function monitorAt({ monitors }: GroupSnapshot, host: string): MonitorId | null {
-  return monitors.find(({ monitor }) => isOn(host, monitor))?.monitor ?? null;
-}
-
-function serverAt({ order }: GroupSnapshot, text: string | undefined): ServerId | null {
-  if (text === undefined) return null;
-  const { host, port } = parseAddress(text);
-  return order.find((server) => isOn(host, server) && (port === null || splitAddress(server).port === port)) ?? null;
-}
-
-function isOn(host: string, id: string | null): boolean {
-  return id !== null && splitAddress(id).host === host;
-}
-
-/** The port may be omitted if the host has exactly one server. A full address is checked later, by the core. */
-export function resolveServer(text: string, servers: readonly ServerId[]): ServerId {
-  const { host, port } = parseAddress(text);
-  if (port !== null) return serverId(joinAddress(host, port));
-  const candidates = servers.filter((server) => splitAddress(server).host === host);
-  const [only] = candidates;
-  if (candidates.length > 1) {
-    throw new AppError('E_UNKNOWN_SERVER', `${host} has several servers: ${candidates.join(', ')}`, {
-      hint: 'Add the port.',
-    });
-  }
-  if (only === undefined) {
-    throw new AppError('E_UNKNOWN_SERVER', `${host} is not a server of this group`, {
-      hint: `Its servers are ${servers.join(', ')}.`,
-    });
-  }
-  return only;
-}
-
 export function queryOf({ originalUrl }: Pick<Request, 'originalUrl'>): URLSearchParams {
   return new URLSearchParams(originalUrl.split('?', 2)[1]);
 }
@@ -542,10 +446,6 @@ export function limitOf(request: Request): number {
 export const STREAM_QUERY = {
   [AUTHORIZATION_QUERY]: 'A signed `Authorization` header, for browsers. The signed path has no query.',
 };
-
-export function queriedHost(request: Request): string {
-  return parseBody(hostBody, Object.fromEntries(queryOf(request))).host;
-}
 
 export const PREVIEW_QUERY = {
   order: 'Previews `PUT .../order` with these comma-separated servers.',

@@ -1,11 +1,13 @@
 // The routes of the HTTP API. The router, the index in a 404 response and the tables in docs/reference/http.md are derived
 // from this list; `npm run docs` regenerates the tables.
 
-import type { Change } from '../../../sentinel/index.js';
+import type * as z from 'zod/mini';
+import type { Change, PreviewedChange } from '../../../sentinel/index.js';
 import { backupsDocumentSchema } from '../../api/backups.js';
 import { doneDocumentSchema, nonceDocumentSchema, type DoneDocument } from '../../api/change.js';
 import { checkDocumentSchema } from '../../api/check.js';
 import { configChangeDocumentSchema, configDocumentSchema, type ConfigChangeDocument } from '../../api/config.js';
+import type { Consent } from '../../api/consent.js';
 import { diagnosisDocumentSchema } from '../../api/diagnosis.js';
 import { sampleEvent } from '../../api/event.js';
 import { factDocument, factDocumentSchema, type FactDocument } from '../../api/fact.js';
@@ -16,59 +18,49 @@ import { jobDocumentSchema } from '../../api/job.js';
 import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
+import { addChange, hostChange, removeChange, resolveServer } from '../../api/member-changes.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../api/notifications.js';
-import { orderWithMaster, placementDocument, placementDocumentSchema } from '../../api/placement.js';
+import { operationDocumentSchema, operationsDocumentSchema, submissionDocumentSchema } from '../../api/operation.js';
 import { healthDocumentSchema } from '../../api/probe.js';
-import { releaseDocumentSchema } from '../../api/release.js';
-import { rotationDocumentSchema } from '../../api/rotation.js';
 import { statusDocumentSchema } from '../../api/status.js';
-import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
+import type { Supervisor } from '../../api/supervisor.js';
 import { upgradeDocumentSchema } from '../../api/upgrade.js';
 import { virtualAddressesDocument, virtualAddressesDocumentSchema } from '../../api/virtual-addresses.js';
 import { whyDocumentSchema } from '../../api/why.js';
 import type { AccessChange } from '../../config/cluster/access.js';
 import { afterScan } from '../../net/client-limits/group-scan.js';
-import { parseAddress } from '../../platform/endpoint/host-port.js';
+import { joinAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { previewText } from '../../texts/forecast-text.js';
 import { managedByHelm } from '../../texts/pod-text.js';
-import { answerOf, type Answer } from '../../texts/refusals.js';
+import { answerOf, textOf, type Answer } from '../../texts/refusals.js';
 import { operatorText } from '../../texts/request-text.js';
 import {
   LIMIT_QUERY,
   PREVIEW_QUERY,
   STREAM_QUERY,
   addBody,
-  addChange,
   anonymousBody,
+  cancelBody,
   configBody,
+  continueBody,
   createKeyBody,
-  drainBody,
   emptyBody,
   failoverBody,
   failoverChange,
   finishBody,
-  groupDrainBody,
   hostBody,
-  hostChange,
   invitationBody,
   jobBody,
   joinBody,
   limitOf,
-  nativeMemberBody,
+  operationBody,
   orderBody,
   orderChange,
   pauseBody,
   previewedChange,
-  queriedHost,
-  rebalanceBody,
-  releaseBody,
-  removeChange,
   removeMemberBody,
-  resolveServer,
-  restoreBody,
   revokeKeyBody,
-  rotateBody,
   serverBody,
 } from './requests.js';
 import { groupRoute, route, type Call, type GroupCall, type Route } from './route.js';
@@ -196,7 +188,7 @@ export const ROUTES: readonly Route[] = [
     summary: 'Sets the server order, and switches over to the first server.',
     body: orderBody,
     response: doneDocumentSchema,
-    handle: (call, body) => submit(call, orderChange(body, call.snapshot)),
+    handle: (call, body) => moveMaster(call, orderChange(body, call.snapshot), body),
   }),
   groupRoute({
     method: 'POST',
@@ -207,7 +199,7 @@ export const ROUTES: readonly Route[] = [
     response: doneDocumentSchema,
     handle: (call, body) => {
       if (body.force !== undefined || (body.accept_loss_bytes ?? 0) > 0) call.access.requireRole(call.request, 'admin');
-      return submit(call, failoverChange(body, call.snapshot));
+      return moveMaster(call, failoverChange(body, call.snapshot), body);
     },
   }),
   groupRoute({
@@ -241,13 +233,10 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/jobs/start',
     permission: 'operate',
-    summary: 'Starts a job on this host, such as a backup.',
+    summary: 'Takes, verifies or reads a backup on this host.',
     body: jobBody,
     response: jobDocumentSchema,
-    handle: ({ supervisor, group, access, request }, body) => {
-      if (['prepare', 'save', 'load', 'reinit'].includes(body.kind)) access.requireRole(request, 'admin');
-      return supervisor.jobs.start(group, body);
-    },
+    handle: ({ supervisor, group }, body) => supervisor.jobs.start(group, body),
   }),
   route({
     method: 'GET',
@@ -261,30 +250,6 @@ export const ROUTES: readonly Route[] = [
         throw new AppError('E_ENGINE_OPERATION', 'the job is unknown: its monitor may have restarted');
       return job;
     },
-  }),
-  groupRoute({
-    method: 'POST',
-    path: '/restore/step',
-    permission: 'admin',
-    summary: 'Begins a restore, which stops all writes, or records its progress. Used by `ts restore`.',
-    body: restoreBody,
-    response: doneDocumentSchema,
-    handle: (call, body) => {
-      const member = (address: string) => resolveServer(address, call.snapshot.order);
-      return submit(call, {
-        kind: 'restore',
-        restore: { ...body, server: member(body.server), saved: member(body.saved) },
-      });
-    },
-  }),
-  groupRoute({
-    method: 'POST',
-    path: '/restore/end',
-    permission: 'admin',
-    summary: 'Completes or aborts a restore.',
-    body: emptyBody,
-    response: doneDocumentSchema,
-    handle: (call) => submit(call, { kind: 'restore', restore: null }),
   }),
   groupRoute({
     method: 'GET',
@@ -345,32 +310,7 @@ export const ROUTES: readonly Route[] = [
     response: doneDocumentSchema,
     handle: async (call, body) => {
       if (!body.force) requireDispensable(call, body.host);
-      return submit(call, removeChange(body, call.snapshot));
-    },
-  }),
-  groupRoute({
-    method: 'GET',
-    path: '/members/removal',
-    permission: 'read',
-    summary: 'Returns `E_UNSAFE` if the removal of a host would end a guarantee.',
-    query: { host: 'The host.' },
-    response: factDocumentSchema,
-    handle: (call) => {
-      requireDispensable(call, queriedHost(call.request));
-      return { kind: 'dispensable', text: 'The removal would end no guarantee.' };
-    },
-  }),
-  groupRoute({
-    method: 'POST',
-    path: '/members/native',
-    permission: 'admin',
-    summary:
-      'Adds a server to its MongoDB or RabbitMQ cluster, or removes it. Returns `E_BUSY` with the present step until the change is complete; repeat the request.',
-    body: nativeMemberBody,
-    response: doneDocumentSchema,
-    handle: async ({ supervisor, group, snapshot }, { change: kind, server, dry_run = false }) => {
-      const change = { kind, server: resolveServer(server, snapshot.order) };
-      return resultOf(await supervisor.host.changeMembers(group, change, dry_run));
+      return submit(call, removeChange(body.host, call.snapshot));
     },
   }),
   groupRoute({
@@ -408,50 +348,6 @@ export const ROUTES: readonly Route[] = [
       tests: await supervisor.testNotifications(sampleEvent(snapshot, nowUnixMs())),
     }),
   }),
-  groupRoute({
-    method: 'POST',
-    path: '/drain',
-    permission: 'operate',
-    summary: 'Moves whatever this host leads in the group to other hosts.',
-    body: groupDrainBody,
-    response: doneDocumentSchema,
-    handle: async ({ supervisor, group, snapshot }, { owner, reason, force, to }) => {
-      const order = to === undefined ? null : orderWithMaster(supervisor, snapshot, resolveServer(to, snapshot.order));
-      return resultOf(await supervisor.host.drain(group, { owner, reason, isForced: force }, order));
-    },
-  }),
-  groupRoute({
-    method: 'POST',
-    path: '/undrain',
-    permission: 'operate',
-    summary: 'Returns a member of a watched cluster to service, and restores the order from before the drain.',
-    body: drainBody,
-    response: doneDocumentSchema,
-    handle: async ({ supervisor, group }, claim) => resultOf(await supervisor.host.undrain(group, claim)),
-  }),
-  groupRoute({
-    method: 'POST',
-    path: '/rebalance',
-    permission: 'operate',
-    summary: 'Rebalances the queue leaders of RabbitMQ, or moves a master to one of its candidates.',
-    body: rebalanceBody,
-    response: doneDocumentSchema,
-    handle: async (call, { to }) => {
-      const { supervisor, group, snapshot } = call;
-      if (to === undefined) return resultOf(await supervisor.host.rebalance(group));
-      const order = orderWithMaster(supervisor, snapshot, resolveServer(to, snapshot.order));
-      if (order !== null) return submit(call, { kind: 'order', order });
-      throw new AppError('E_NOT_ELIGIBLE', `${to} is not a candidate now`, { hint: 'See ts show server.' });
-    },
-  }),
-  route({
-    method: 'GET',
-    path: '/api/v1/placement',
-    permission: 'read',
-    summary: 'Where the masters are, and where each could move.',
-    response: placementDocumentSchema,
-    handle: ({ supervisor }) => placementDocument(supervisor),
-  }),
   route({
     method: 'GET',
     path: '/api/v1/host',
@@ -462,28 +358,48 @@ export const ROUTES: readonly Route[] = [
     handle: ({ supervisor }) => withGroupsNamed(supervisor.host.check()),
   }),
   route({
-    method: 'POST',
-    path: '/api/v1/host/drain',
-    permission: 'operate',
-    summary: 'Marks this host as [drained](../guides/drain.md) without moving anything.',
-    body: drainBody,
-    response: doneDocumentSchema,
-    handle: async ({ supervisor }, claim) => {
-      await supervisor.host.mark(true, claim);
-      return done('This host is marked as drained.');
-    },
+    method: 'GET',
+    path: '/api/v1/operations',
+    permission: 'read',
+    summary: 'The [operations](../concepts/operations.md) that have not ended, and the latest that have.',
+    response: operationsDocumentSchema,
+    handle: ({ supervisor }) => supervisor.operations.list(),
   }),
   route({
     method: 'POST',
-    path: '/api/v1/host/undrain',
+    path: '/api/v1/operations/submit',
     permission: 'operate',
-    summary: 'Clears the drain mark.',
-    body: drainBody,
-    response: doneDocumentSchema,
-    handle: async ({ supervisor }, claim) => {
-      await supervisor.host.mark(false, claim);
-      return done('This host is no longer drained.');
-    },
+    summary: 'Submits an operation, which the monitors then run. Some kinds, and any loss, need `admin`.',
+    body: operationBody,
+    response: submissionDocumentSchema,
+    handle: submitOperation,
+  }),
+  route({
+    method: 'GET',
+    path: '/api/v1/operations/:id',
+    permission: 'read',
+    summary: 'The progress or result of an operation.',
+    response: operationDocumentSchema,
+    handle: (call) => call.supervisor.operations.find(operationIdOf(call)),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/operations/:id/cancel',
+    permission: 'operate',
+    summary: 'Stops an operation, and undoes what it has paused or blocked. Needs the role of its kind.',
+    body: cancelBody,
+    response: operationDocumentSchema,
+    handle: (call, body) =>
+      call.supervisor.operations.cancel(operationIdOf(call), authorOf(call), consentOf(call, body)),
+  }),
+  route({
+    method: 'POST',
+    path: '/api/v1/operations/:id/continue',
+    permission: 'operate',
+    summary: 'Reports the result of the command for which a `rolling` operation waits.',
+    body: continueBody,
+    response: operationDocumentSchema,
+    handle: (call, { step, problem = null }) => call.supervisor.operations.continue(operationIdOf(call), step, problem),
   }),
   route({
     method: 'GET',
@@ -508,25 +424,7 @@ export const ROUTES: readonly Route[] = [
         file: file === undefined ? undefined : { name: file, isPruning: prune },
         isRollback: rollback,
         by: authorOf(call),
-        isForced: force,
-        isConfirmed: yes,
-        isDryRun: dry_run,
-      }),
-  }),
-  route({
-    method: 'POST',
-    path: '/api/v1/release',
-    permission: 'admin',
-    summary: '[Releases](../guides/uninstall.md) one group or all. Repeat it until `done` is true.',
-    body: releaseBody,
-    response: releaseDocumentSchema,
-    handle: ({ supervisor, access, request }, { group: name = null, reason, force, dry_run }) =>
-      supervisor.release({
-        group: name,
-        by: authorOf({ access, request }),
-        reason,
-        isForced: force,
-        isDryRun: dry_run,
+        ...consentOf(call, { force, yes, dry_run }),
       }),
   }),
   route({
@@ -537,7 +435,7 @@ export const ROUTES: readonly Route[] = [
     body: hostBody,
     response: doneDocumentSchema,
     handle: async ({ supervisor }, body) =>
-      resultOf(await supervisor.cluster.changeHosts(hostChange('add', body, supervisor))),
+      resultOf(await supervisor.cluster.changeHosts(hostChange('add', body.host, supervisor))),
   }),
   route({
     method: 'POST',
@@ -547,7 +445,7 @@ export const ROUTES: readonly Route[] = [
     body: hostBody,
     response: doneDocumentSchema,
     handle: async ({ supervisor }, body) =>
-      resultOf(await supervisor.cluster.changeHosts(hostChange('remove', body, supervisor))),
+      resultOf(await supervisor.cluster.changeHosts(hostChange('remove', body.host, supervisor))),
   }),
   route({
     method: 'POST',
@@ -598,18 +496,6 @@ export const ROUTES: readonly Route[] = [
     body: anonymousBody,
     response: configChangeDocumentSchema,
     handle: (call, body) => changeAccess(call, body, { kind: 'anonymous', anonymous: body.anonymous }),
-  }),
-  route({
-    method: 'POST',
-    path: '/api/v1/rotate',
-    permission: 'admin',
-    summary: '[Rotates](../guides/secret.md) the cluster secret or the password of a group. After `E_BUSY`, retry.',
-    body: rotateBody,
-    response: rotationDocumentSchema,
-    handle: ({ supervisor }, { group: name, step, sealed = null, dry_run: isDryRun }) => {
-      const group = name === undefined ? null : findSnapshot(supervisor, name).group;
-      return supervisor.rotate({ group, step, sealed, isDryRun });
-    },
   }),
   route({
     method: 'GET',
@@ -713,6 +599,54 @@ function authorOf({ access, request }: Pick<Call, 'access' | 'request'>): string
   return operatorText(user ?? 'unknown', key, plainAddress(request.socket.remoteAddress ?? '?'));
 }
 
+function consentOf(
+  { access, request }: Call,
+  body: { force?: unknown; yes?: boolean | string; dry_run?: boolean },
+): Consent {
+  const { force, yes: confirmation = false, dry_run: isDryRun = false } = body;
+  return { isForced: force === true, confirmation, isDryRun, requireAdmin: () => access.requireRole(request, 'admin') };
+}
+
+/** Adds the operation to the history of the groups that it changes. */
+async function submitOperation(call: Call, { yes, dry_run, ...request }: z.output<typeof operationBody.schema>) {
+  const { supervisor, access } = call;
+  const consent = consentOf(call, { force: request.force, yes, dry_run });
+  const result = await supervisor.operations.submit(request, authorOf(call), consent);
+  if (result.operation === null) return result;
+  const [{ id, title }, { user, key }, { socket }] = [result.operation, access.operatorOf(call.request), call.request];
+  const from = joinAddress(plainAddress(socket.remoteAddress ?? '?'), socket.remotePort ?? 0);
+  const entry = {
+    port: 'HTTP',
+    by: null,
+    from,
+    request: `operation ${id}`,
+    args: `(${title})`,
+    durationMs: 0,
+  } as const;
+  for (const group of result.groups)
+    supervisor.recordRequest({
+      ...entry,
+      ...(user !== null && { user }),
+      ...(key !== null && { key }),
+      group,
+      outcome: 'submitted',
+    });
+  return result;
+}
+
+function operationIdOf({ request }: Call): number {
+  const id = String(request.params['id']);
+  if (/^[1-9]\d{0,8}$/.test(id)) return Number(id);
+  throw new AppError('E_USAGE', `"${id.slice(0, 64)}" is not the ID of an operation`, {
+    hint: 'See ts operation list.',
+  });
+}
+
+async function moveMaster(call: GroupCall, change: PreviewedChange, { yes }: { yes: boolean | string }) {
+  await call.supervisor.judgeSwitchover(call.group, change, consentOf(call, { yes }));
+  return submit(call, change);
+}
+
 /** Throws the AppError with which the change itself would be refused. */
 async function previewChange({ supervisor, caches, group, snapshot, request }: GroupCall): Promise<FactDocument> {
   const preview = supervisor.preview(group, previewedChange(request, snapshot));
@@ -738,8 +672,7 @@ function requireDispensable({ supervisor, group }: GroupCall, address: string): 
 }
 
 function resultOf(answer: Answer): DoneDocument {
-  if (answer.isDone) return done(answer.text);
-  throw new AppError(answer.code, answer.text, { hint: answer.hint ?? '' });
+  return done(textOf(answer));
 }
 
 function done(text: string): DoneDocument {

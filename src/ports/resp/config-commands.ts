@@ -175,7 +175,7 @@ async function change(
       ({ forced } = result);
       const request = { baseRevision: current.revision, configuration: result.configuration, ...author };
       // A client of Sentinel cannot be asked, and its command names the one change that it makes.
-      await supervisor.cluster.apply({ ...request, isForced: false, isConfirmed: true, isDryRun: false });
+      await supervisor.cluster.apply({ ...request, isForced: false, confirmation: true, isDryRun: false });
       return OK;
     });
   } catch (cause) {

@@ -60,7 +60,7 @@ async function previewResets(client: MonitorClient, options: ConfirmedOptions): 
       .get(`${groupPath(group)}/preview?reset`, factDocumentSchema)
       .catch((error: unknown) => {
         if (error instanceof AppError && error.code === 'E_WATCH_ONLY') return null;
-        if (!(error instanceof AppError) || !error.message.includes('ts config')) throw error;
+        if (!(error instanceof AppError) || error.code !== 'E_NOT_ELIGIBLE') throw error;
         const hint = 'A change of settings needs a majority too. First run: ts reset-cluster --config-only --yes';
         throw new AppError(error.code, error.message, { cause: error, hint });
       });

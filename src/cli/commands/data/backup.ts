@@ -1,19 +1,22 @@
 // The `ts backup` commands.
 
 import { stringify } from 'yaml';
+import { storedConfiguration, type FoundBackup } from '../../../api/backup-catalog.js';
 import { AppError, EXIT, type ErrorCode } from '../../../platform/errors.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import { localTime } from '../../../platform/values/times.js';
-import { resolveGroupNames } from '../../client/requests.js';
+import { fetchGroup, resolveGroup, resolveGroupNames } from '../../client/requests.js';
 import { withMonitor, type ChangeOptions, type ShowOptions } from '../../client/session.js';
 import { renderTextTable, type Cell } from '../../tables/text-table.js';
 import { exitCodeOfError } from '../../terminal/exit-code.js';
 import type { Io } from '../../terminal/io.js';
-import { renderJson } from '../../terminal/json-output.js';
+import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { fetchBackups, findBackup, findBackups, storedConfiguration, type FoundBackup } from './catalog.js';
-import { Operation } from './operation.js';
+import { fetchBackups, findBackup, findBackups } from './catalog.js';
+import { runJob } from './jobs.js';
+
+type Options = ChangeOptions & { readonly group: string };
 
 /** A failure in one group does not stop the others. Of several groups, those without a method are skipped. */
 export async function createBackups(
@@ -23,16 +26,21 @@ export async function createBackups(
   const names = await withMonitor(io, options, (client) => resolveGroupNames(client, options.group));
   const groups = [];
   for (const group of names) {
-    const operation = new Operation(io, options, group);
+    const lines: string[] = [];
+    const say = (line: string): void => {
+      lines.push(line);
+      (options.json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
+    };
     let error: ErrorCode | null = null;
     try {
-      await backUp(operation, { maySkip: names.length > 1, verifies: options.verify === true });
+      const isTaken = await backUp(io, { ...options, group }, { say, maySkip: names.length > 1 });
+      if (isTaken && options.verify === true) say(await verify(io, { ...options, group }, 'latest'));
     } catch (cause) {
       if (names.length === 1 || !(cause instanceof AppError)) throw cause;
       error = cause.code;
-      operation.say(`${group}: ${cause.message} [${cause.code}]`);
+      say(`${group}: ${cause.message} [${cause.code}]`);
     }
-    groups.push({ group, text: operation.lines.join('\n'), error });
+    groups.push({ group, text: lines.join('\n'), error });
   }
   const exitCode = Math.max(EXIT.ok, ...groups.flatMap(({ error }) => (error === null ? [] : exitCodeOfError(error))));
   const [done, text] = [exitCode === EXIT.ok && options.dryRun !== true, groups.map((each) => each.text).join('\n')];
@@ -40,40 +48,54 @@ export async function createBackups(
   return exitCode;
 }
 
-async function backUp(
-  operation: Operation,
-  { maySkip, verifies }: Record<'maySkip' | 'verifies', boolean>,
-): Promise<void> {
-  const { io, options } = operation;
-  const { group } = options;
+/** Returns whether a backup was taken. */
+async function backUp(io: Io, options: Options, { say, maySkip }: { say: (line: string) => void; maySkip: boolean }) {
+  const { group, dryRun = false } = options;
   const { method, next_host: host } = await withMonitor(io, options, (client) => fetchBackups(client, group));
-  if (method === null && maySkip) return operation.say(`${group}: Skipped, because it has no backup method.`);
+  if (method === null && maySkip) {
+    say(`${group}: Skipped, because it has no backup method.`);
+    return false;
+  }
   if (host === null)
     throw new AppError('E_NO_MASTER', `${group} has no healthy server to back up`, { hint: 'See ts show server.' });
-  if (options.dryRun === true) {
-    await operation.check(host, { kind: 'backup' });
-    return operation.say(`${group} would be backed up on ${host}.`);
-  }
-  operation.say((await operation.run(host, { kind: 'backup' }, `Backing up ${group} on ${host}`)).text);
-  if (verifies) await verify(operation, 'latest');
+  const { text } = await runJob(io, options, {
+    host,
+    kind: 'backup',
+    dry_run: dryRun,
+    activity: `Backing up ${group} on ${host}`,
+  });
+  say(dryRun ? `${group} would be backed up on ${host}.` : text);
+  return !dryRun;
 }
 
 export async function verifyBackup(io: Io, options: ShowOptions, id = 'latest'): Promise<number> {
-  const operation = await Operation.open(io, options);
-  await verify(operation, id);
-  return operation.finish(true);
+  io.stdout.write(renderDone(printable(await verify(io, await withGroupSelected(io, options), id)), options));
+  return EXIT.ok;
 }
 
-async function verify(operation: Operation, name: string): Promise<void> {
-  const { id, hosts } = await findBackup(operation, name);
-  const master = (await operation.read()).servers.find(({ role }) => role === 'master')?.host;
+async function verify(io: Io, options: Options, name: string): Promise<string> {
+  const { id, hosts } = await findBackup(io, options, name);
+  const { servers } = await withMonitor(io, options, (client) => fetchGroup(client, options.group));
+  const master = servers.find(({ role }) => role === 'master')?.host;
   const host = hosts.findLast((each) => each !== master) ?? master ?? '';
-  operation.say((await operation.run(host, { kind: 'verify', backup: id }, `Verifying ${id} on ${host}`)).text);
+  return (await runJob(io, options, { host, kind: 'verify', backup: id, activity: `Verifying ${id} on ${host}` })).text;
 }
 
-export async function printConfiguration(io: Io, options: ShowOptions, id = 'latest'): Promise<number> {
-  const operation = await Operation.open(io, options);
-  const document = await storedConfiguration(operation, await findBackup(operation, id));
+async function withGroupSelected(io: Io, options: ShowOptions): Promise<Options> {
+  return { ...options, group: await withMonitor(io, options, (client) => resolveGroup(client, options.group)) };
+}
+
+export async function printConfiguration(io: Io, given: ShowOptions, name = 'latest'): Promise<number> {
+  const options = await withGroupSelected(io, given);
+  const {
+    id,
+    hosts: [host = ''],
+  } = await findBackup(io, options, name);
+  const activity = `Reading the configuration in ${id}`;
+  const document = storedConfiguration(
+    (await runJob(io, options, { host, kind: 'configuration', backup: id, activity })).text,
+    id,
+  );
   io.stdout.write(options.json === true ? renderJson(document) : stringify(document));
   return EXIT.ok;
 }

@@ -87,8 +87,10 @@ export class Progress {
       if (server?.role === 'master' ? isWritable : server?.is_ok === true) return;
       const status = server?.status.text ?? 'not a member yet';
       // These pass within a moment, while a server restarts or changes its role.
-      if (status !== printed && !/^(?:suspect|claims master|saving diverged writes$)/.test(status))
-        this.say(`${group}: ${printable((printed = status))}`);
+      const [kind, percent] = [server?.status.kind, server?.status['percent'] ?? null];
+      const isPassing =
+        kind === 'suspect' || kind === 'claims-master' || (kind === 'saving-diverged-writes' && percent === null);
+      if (status !== printed && !isPassing) this.say(`${group}: ${printable((printed = status))}`);
       for (const { text } of notes) {
         const atMs = dueAtMs.get(text) ?? timers.nowMs() + LASTING_MS;
         const isDue = atMs <= timers.nowMs();

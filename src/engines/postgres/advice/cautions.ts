@@ -48,15 +48,16 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
       (restart === null || isRetained(segmentName(0, offsetOf(restart), old.segmentBytes)));
     const uncopied = old.slots.filter((slot) => !isCopied(slot)).map(({ name }) => name);
     const found = [
-      [uncopied, `${to} has no usable copy of these replication slots, so their consumers could miss changes`],
+      [uncopied, `${to} has no usable copy of these replication slots, so their consumers could miss changes`, true],
       [
         old.unarchived.filter((segment) => !isRetained(segment)),
         `${to} lacks WAL that is not archived yet, which would leave a gap from`,
+        true,
       ],
-      [differences(old.settings, next.settings), `These settings differ on ${to}`],
+      [differences(old.settings, next.settings), `These settings differ on ${to}`, false],
     ] as const;
-    return found.flatMap(([names, text]) =>
-      names.length === 0 ? [] : { isLoss: false, text: `${text}: ${namesText(names)}.` },
+    return found.flatMap(([names, text, isLoss]) =>
+      names.length === 0 ? [] : { isLoss, text: `${text}: ${namesText(names)}.` },
     );
   } catch (error) {
     return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${errorMessage(error)}.` }];

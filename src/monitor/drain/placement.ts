@@ -1,47 +1,34 @@
-// The placement resource: where the masters are, and where each could move in order to spread them over the hosts.
+// Where the masters are, and where each could move in order to spread them over the hosts.
 
-import * as z from 'zod/mini';
-import { hostOf, type GroupSnapshot, type ServerId, type ServerSnapshot } from '../../sentinel/index.js';
-import { isDrained } from './group-status.js';
-import { boolean, documentSchema, string, type Infer } from './schema.js';
-import type { Supervisor } from './supervisor.js';
+import { hostOf, type GroupSnapshot, type ServerId, type ServerSnapshot } from '../../../sentinel/index.js';
+import { isDrained } from '../../api/group-status.js';
+import type { Supervisor } from '../../api/supervisor.js';
 
-export const placementDocumentSchema = documentSchema(() => ({
-  /** The responding monitor. */
-  monitor: string,
-  /** One entry for each led group that has a master. */
-  masters: z.array(groupPlacementSchema),
-}));
-export type PlacementDocument = Infer<typeof placementDocumentSchema>;
-
-const groupPlacementSchema = documentSchema(() => ({
-  /** The name of the group. */
-  group: string,
-  /** The master, with its port. */
-  master: string,
+export interface GroupPlacement {
+  readonly group: string;
+  readonly master: ServerId;
   /**
    * The healthy replicas that could take over, are not drained, and have the best priority among those. Empty during a
    * pause or a change, and with `rejoin: manual`.
    */
-  candidates: z.array(string),
+  readonly candidates: readonly ServerId[];
   /** Whether the master has a better priority than the candidates. */
-  is_preferred: boolean,
-}));
-export type GroupPlacement = Infer<typeof groupPlacementSchema>;
+  readonly isPreferred: boolean;
+}
 
-type PlacementSource = Pick<Supervisor, 'monitor' | 'groupNames' | 'snapshot' | 'forecast' | 'settings'>;
+type PlacementSource = Pick<Supervisor, 'groupNames' | 'snapshot' | 'forecast' | 'settings'>;
 
-export function placementDocument(source: PlacementSource): PlacementDocument {
-  const masters = source.groupNames().flatMap((group) => {
+/** One entry for each led group that has a master. */
+export function placementOf(source: PlacementSource): readonly GroupPlacement[] {
+  return source.groupNames().flatMap((group) => {
     const snapshot = source.snapshot(group);
     if (snapshot === undefined || snapshot.master === null || snapshot.leadership === 'watching') return [];
     const { master, servers } = snapshot;
     const candidates = candidatesOf(source, snapshot);
     const [own, best] = [servers.find(({ server }) => server === master), candidates[0]];
-    const is_preferred = own !== undefined && best !== undefined && priorityOf(own) < priorityOf(best);
-    return [{ group, master, candidates: candidates.map(({ server }) => server), is_preferred }];
+    const isPreferred = own !== undefined && best !== undefined && priorityOf(own) < priorityOf(best);
+    return [{ group, master, candidates: candidates.map(({ server }) => server), isPreferred }];
   });
-  return { monitor: source.monitor, masters };
 }
 
 /** The order that makes `to` the master; null if it is not a candidate now, because a plan may be out of date. */

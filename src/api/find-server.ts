@@ -1,10 +1,10 @@
 // Resolves an address from the command line to a server and its group.
 
-import { splitAddress, parseAddress } from '../../platform/endpoint/host-port.js';
-import { AppError } from '../../platform/errors.js';
-import { groupToName, withGroup } from '../../texts/advice.js';
-import type { GroupDocument } from '../../api/group.js';
-import type { ServerDocument } from '../../api/server.js';
+import { splitAddress, parseAddress } from '../platform/endpoint/host-port.js';
+import { AppError } from '../platform/errors.js';
+import { groupToName, withGroup } from '../texts/advice.js';
+import type { GroupDocument } from './group.js';
+import type { ServerDocument } from './server.js';
 
 export interface Found {
   readonly group: GroupDocument;

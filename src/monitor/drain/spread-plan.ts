@@ -1,18 +1,20 @@
 // Plans the switchovers that spread the masters evenly over the hosts.
 
-import type { GroupPlacement } from '../../../api/placement.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { hostOf, type ServerId } from '../../../sentinel/index.js';
+import { compareAddresses } from '../../platform/endpoint/address-order.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import type { GroupPlacement } from './placement.js';
 
 /** The new master of each group that moves. */
-export type Plan = ReadonlyMap<string, string>;
+export type Moves = ReadonlyMap<string, ServerId>;
 
 /** Moves as few masters as it takes. A master with a better priority than its replicas stays. */
-export function planRebalance(groups: readonly GroupPlacement[]): Plan {
-  return plan(groups, ({ master, candidates, is_preferred }) => (is_preferred ? [master] : [master, ...candidates]));
+export function planRebalance(groups: readonly GroupPlacement[]): Moves {
+  return plan(groups, ({ master, candidates, isPreferred }) => (isPreferred ? [master] : [master, ...candidates]));
 }
 
 /** Moves the masters of `host`, and no others. A master without a candidate is left out of the plan. */
-export function planDrain(groups: readonly GroupPlacement[], host: string): Plan {
+export function planDrain(groups: readonly GroupPlacement[], host: string): Moves {
   return plan(groups, ({ master, candidates }) => {
     const elsewhere = candidates.filter((server) => hostOf(server) !== host);
     return hostOf(master) === host && elsewhere.length > 0 ? elsewhere : [master];
@@ -20,7 +22,7 @@ export function planDrain(groups: readonly GroupPlacement[], host: string): Plan
 }
 
 /** The number of masters after these moves, on each host that has or could have one. */
-export function mastersByHost(groups: readonly GroupPlacement[], moves: Plan): ReadonlyMap<string, number> {
+export function mastersByHost(groups: readonly GroupPlacement[], moves: Moves): ReadonlyMap<string, number> {
   const counts = new Map(
     groups.flatMap(({ master, candidates }) => [master, ...candidates].map((each) => [hostOf(each), 0])),
   );
@@ -31,8 +33,15 @@ export function mastersByHost(groups: readonly GroupPlacement[], moves: Plan): R
   return counts;
 }
 
+export function countsText(groups: readonly GroupPlacement[], moves: Moves, verb: 'are' | 'will be'): string {
+  const counts = [...mastersByHost(groups, moves)]
+    .toSorted(([a], [b]) => compareAddresses(joinAddress(a, 1), joinAddress(b, 1)))
+    .map(([host, count]) => `${host} (${count})`);
+  return counts.length === 0 ? 'No led group has a master.' : `The masters ${verb} on ${counts.join(', ')}.`;
+}
+
 interface Place {
-  readonly server: string;
+  readonly server: ServerId;
   /** Shared by all places on one host. */
   readonly load: { masters: number };
 }
@@ -47,9 +56,9 @@ interface Slot {
  * Starts each master at the first of its choices, then repeats the move that bridges the widest gap between two hosts.
  * Every move lowers the sum of the squared loads, so this ends.
  */
-function plan(groups: readonly GroupPlacement[], choicesOf: (group: GroupPlacement) => readonly string[]): Plan {
+function plan(groups: readonly GroupPlacement[], choicesOf: (group: GroupPlacement) => readonly ServerId[]): Moves {
   const loads = new Map<string, Place['load']>();
-  const placeOf = (server: string): Place => {
+  const placeOf = (server: ServerId): Place => {
     const load = loads.get(hostOf(server)) ?? { masters: 0 };
     loads.set(hostOf(server), load);
     return { server, load };
@@ -79,8 +88,4 @@ function bestMove(slots: readonly Slot[]): { readonly slot: Slot; readonly place
     }
   }
   return best;
-}
-
-function hostOf(server: string): string {
-  return splitAddress(server).host;
 }

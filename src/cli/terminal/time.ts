@@ -1,10 +1,7 @@
-// Parses the time given to `--at` and waits for it.
+// Parses the times given to `--at` and `--time`.
 
 import { AppError } from '../../platform/errors.js';
-import { pause, systemTimers } from '../../platform/timers.js';
-import { formatAge } from '../tables/age.js';
-import { localTime, readIsoTime } from '../../platform/values/times.js';
-import type { Io } from '../terminal/io.js';
+import { isoTime, readIsoTime } from '../../platform/values/times.js';
 
 /**
  * Parses `03:00` (its next occurrence in local time) or an ISO 8601 time into Unix milliseconds. Throws E_USAGE for an
@@ -28,17 +25,16 @@ function nextTime(hours: number, minutes: number, nowUnixMs: number): number {
   return time.getTime();
 }
 
-/** Shows a countdown on a terminal. */
-export async function waitUntil(
-  { stderr, timers = systemTimers, nowUnixMs = Date.now }: Io,
-  atUnixMs: number,
-): Promise<void> {
-  const endMs = timers.nowMs() + atUnixMs - nowUnixMs();
-  const isTerminal = stderr.columns !== undefined;
-  stderr.write(`Waiting until ${localTime(new Date(atUnixMs))}. Interrupt this command to cancel.\n`);
-  for (let leftMs = endMs - timers.nowMs(); leftMs > 0; leftMs = endMs - timers.nowMs()) {
-    if (isTerminal) stderr.write(`\r${formatAge(leftMs / 1000)} left  `);
-    await pause(timers, Math.min(leftMs, 1000));
-  }
-  if (isTerminal) stderr.write('\n');
+/** Returns the time in ISO 8601. Also accepts one as PostgreSQL prints it. Throws E_USAGE for an invalid or future time. */
+export function readPastTime(text: string, nowUnixMs: number): string {
+  const unixMs = readIsoTime(
+    text
+      .replace(' ', 'T')
+      .replace(/ ?UTC$/, 'Z')
+      .replace(/(T.*[+-]\d\d)$/, '$1:00'),
+  );
+  if (unixMs <= nowUnixMs) return isoTime(unixMs);
+  throw new AppError('E_USAGE', `--time: "${text}" is ${Number.isNaN(unixMs) ? 'not a valid time' : 'in the future'}`, {
+    hint: 'Use a format such as 2027-01-15T03:00:00 for the local time, or 2027-01-15T03:00:00Z.',
+  });
 }

@@ -1,0 +1,74 @@
+// What the steps of several kinds of operations have in common.
+
+import * as z from 'zod/mini';
+import { monitorId, serverId, type Change, type MonitorId, type ServerId } from '../../../../sentinel/index.js';
+import type { GroupDocument } from '../../../api/group.js';
+import type { JobDocument, JobRequest } from '../../../api/job.js';
+import type { ServerDocument } from '../../../api/server.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
+import { AppError } from '../../../platform/errors.js';
+import { monitorSchema, serverSchema } from '../../../platform/values/schemas.js';
+import { textOf } from '../../../texts/refusals.js';
+import { BRIEF_MS, type StepContext } from '../kind.js';
+import { monitorOf, type Services } from '../services.js';
+
+/** A step's context, whatever the arguments of its kind. */
+export type Context = Omit<StepContext<never>, 'amend'>;
+
+export const monitorsSchema = z.readonly(z.array(monitorSchema));
+
+/** A server, and the monitor on its host. */
+export const placeSchema = z.object({ server: serverSchema, monitor: monitorSchema });
+export type Place = z.output<typeof placeSchema>;
+
+export function placeOf(services: Services, server: ServerDocument): Place {
+  return { server: idOf(server), monitor: monitorOf(services, server) };
+}
+
+export function idOf({ host, port }: ServerDocument): ServerId {
+  return serverId(joinAddress(host, port));
+}
+
+export function votersIn({ monitors }: GroupDocument): readonly MonitorId[] {
+  return monitors.map(({ monitor }) => monitorId(monitor));
+}
+
+export function serverIn({ documentOf }: Services, group: string, id: ServerId): ServerDocument | undefined {
+  return documentOf(group).servers.find((server) => idOf(server) === id);
+}
+
+export function isInService({ status }: ServerDocument): boolean {
+  return ['ok', 'degraded', 'takeover', 'sync-lost', 'concern'].includes(status.kind);
+}
+
+/** Resolves with the description of the result, and rejects with the refusal. */
+export async function change({ supervisor }: Services, group: string, request: Change): Promise<string> {
+  return textOf(await supervisor.request(group, request));
+}
+
+/** Runs a job on this host. Only one that changes no server is interrupted. Rejects with E_ENGINE_OPERATION if it fails. */
+export async function runJob(context: Context, group: string, request: JobRequest): Promise<JobDocument> {
+  const { jobs, retry, say, setPercent, signal } = context;
+  const started = await retry(() => jobs.start(group, request), BRIEF_MS);
+  const isHarmless = request.kind === 'prepare' || request.kind === 'save';
+  const job = await jobs.finish(started, { onPercent: setPercent, ...(isHarmless && { signal }) });
+  say(job.text);
+  return job;
+}
+
+/** Waits until this host's server is in service according to a probe after now, so that no earlier status counts. */
+export async function awaitLocalServer(context: Context, group: string, id: ServerId): Promise<void> {
+  const { host, timers, waitFor, snapshotOf } = context;
+  const sinceMs = timers.nowMs();
+  host.probeNow(group);
+  await waitFor(() => {
+    const [server, own] = [serverIn(context, group, id), snapshotOf(group).servers.find((each) => each.server === id)];
+    if (server === undefined || own === undefined) throw new AppError('E_UNKNOWN_SERVER', `${id} has been removed`);
+    if (!isInService(server)) return `${server.server} ${server.status.text}`;
+    const isFresh = own.answeredAgoMs !== null && own.answeredAgoMs + PROBE_IN_FLIGHT_MS < timers.nowMs() - sinceMs;
+    return isFresh && (own.role === 'master' || own.isLinked) ? null : `${server.server} has not reported yet`;
+  });
+}
+
+/** An answer that arrives this soon may be to a probe from before. */
+const PROBE_IN_FLIGHT_MS = 100;

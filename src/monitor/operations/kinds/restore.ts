@@ -1,0 +1,315 @@
+// Restore and adopt. The group state records the step too, because it must stop writes and failovers without the cluster's
+// register (ADR 0102).
+
+import * as z from 'zod/mini';
+import { hostOf, type Restore, type ServerId } from '../../../../sentinel/index.js';
+import { catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
+import { requireQuorum, type GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
+import { isTime } from '../../../engines/contract/jobs.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
+import { sizeText } from '../../../platform/values/measure-text.js';
+import { zonedTime } from '../../../platform/values/times.js';
+import { restoreIn } from '../../jobs/backup-policy.js';
+import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from '../kind.js';
+import { required, selectGroup, selectServer, type Services } from '../services.js';
+import {
+  change,
+  idOf,
+  isInService,
+  monitorsSchema,
+  placeOf,
+  placeSchema,
+  runJob,
+  serverIn,
+  votersIn,
+  type Context,
+  type Place,
+} from './common.js';
+import { applySettings, settingsSchema, storedSettings } from './restored-settings.js';
+import { orderWith } from './switchover.js';
+
+const argsSchema = z.object({
+  group: z.string(),
+  voters: monitorsSchema,
+  /** Gets the new data, and becomes master. */
+  target: placeSchema,
+  /** Its present data is saved. */
+  saved: placeSchema,
+  /** Null if the target has the new data already. */
+  backup: z.nullable(z.string()),
+  replicas: z.readonly(z.array(placeSchema)),
+  /** The replicas that have begun to copy the new data. */
+  copying: z.readonly(z.array(placeSchema)),
+  force: z.boolean(),
+  settings: z.nullable(settingsSchema),
+});
+type Args = z.output<typeof argsSchema>;
+
+/** How long writes stay stopped for a host that does not respond. */
+const STOPPED_MS = 60_000;
+
+export const RESTORE = defineKind<Args>({
+  role: 'admin',
+  fields: ['group', 'backup', 'settings', 'force'],
+  args: argsSchema,
+  async plan({ group: selected, backup: given, settings: hasSettings, force = false }, services) {
+    const [group, name] = [selectGroup(services, selected), required(given, 'backup')];
+    const { backup, warnings } = await findBackup(services, group, name);
+    const hasArchive = backup.method === 'repository';
+    if (isTime(name) && !hasArchive) {
+      const hint = `The last backup before that time is ${backup.id}.`;
+      throw new AppError('E_USAGE', '--time needs PostgreSQL with pgBackRest', { hint });
+    }
+    const target = byPreference(group).find(({ host }) => backup.hosts.includes(host));
+    if (target === undefined) {
+      const hint = 'Copy its directory to the same place on such a host.';
+      throw new AppError('E_NO_BACKUP', `backup ${backup.id} is on no host with a server`, { hint });
+    }
+    const stored = hasSettings === true ? await storedSettings(services, backup) : null;
+    const point = isTime(name) ? zonedTime(Date.parse(name)) : 'what the WAL archive has now, without any later commit';
+    const source =
+      hasArchive && name !== backup.id ? point : `backup ${backup.id} of ${zonedTime(Date.parse(backup.started_at))}`;
+    const wanted = { backup: hasArchive ? name : backup.id, force, settings: stored?.settings ?? null };
+    const { lines, ...plan } = await planOf(services, group, target, wanted);
+    const loss = `${group.group} will be restored to ${source} (${sizeText(backup.bytes)}).`;
+    const title = `restore ${group.group} to ${wanted.backup}`;
+    return { ...plan, title, lines: [...warnings, ...lines, ...(stored?.lines ?? [])], losses: [loss] };
+  },
+  steps,
+});
+
+export const ADOPT = defineKind<Args>({
+  role: 'admin',
+  fields: ['group', 'host', 'force'],
+  args: argsSchema,
+  async plan({ group: selected, host, force = false }, services) {
+    const { group, server } = selectServer(services, selected, host);
+    const plan = await planOf(services, group, server, { backup: null, force, settings: null });
+    const loss = `The data of ${server.server} will become that of ${group.group}.`;
+    return { ...plan, title: `adopt the data of ${server.server}`, losses: [loss] };
+  },
+  steps,
+});
+
+/** Only the monitors submit it. */
+export const END_RESTORE = defineKind({
+  role: 'admin',
+  fields: [],
+  args: z.object({ group: z.string(), voters: monitorsSchema }),
+  plan: async () => UNCHANGED,
+  steps: (args) => [{ ...endingOf(args), leaves: 'The monitors will try again.' }],
+});
+
+async function findBackup(services: Services, document: GroupDocument, name: string) {
+  const asked = votersIn(document).map(async (monitor) => ({
+    host: hostOf(monitor),
+    response: await services.remote.listBackups(monitor, document.group).catch(errorMessage),
+  }));
+  const catalog = catalogOf(await Promise.all(asked));
+  const backup = chooseBackup(catalog, { group: document.group, name, isForRestore: true });
+  return { backup, warnings: catalog.warnings.map((warning) => `warning: ${warning}`) };
+}
+
+async function planOf(
+  services: Services,
+  document: GroupDocument,
+  server: ServerDocument,
+  wanted: Pick<Args, 'backup' | 'force' | 'settings'>,
+): Promise<Omit<Plan<Args>, 'title'>> {
+  requireQuorum(document);
+  const [{ group }, { backup }, target] = [document, wanted, placeOf(services, server)];
+  await services.remote.checkJob(target.monitor, { group, kind: 'prepare', backup: backup ?? undefined });
+  const others = document.servers.filter((each) => each !== server);
+  const replicas = others.filter(({ local_monitor }) => local_monitor !== null).map((each) => placeOf(services, each));
+  const saved = savedIn(services, document, { target, backup });
+  const args = { ...wanted, group, voters: votersIn(document), target, saved, replicas, copying: [] };
+  const lines = [
+    'Writes stop, and clients are disconnected.',
+    ...(savesData(args) ? [`The present data is saved from ${saved.server}.`] : []),
+    `${target.server} ${backup === null ? '' : 'loads the backup, and '}becomes master.`,
+    ...(others.length === 0 ? [] : [`The data of ${others.map(idOf).join(', ')} is replaced with a copy.`]),
+    ...(movesMaster(args) ? [`A switchover makes ${saved.server} master.`] : []),
+  ];
+  return { group, args, lines };
+}
+
+/** The servers whose monitors run: those in service, then those that respond, and among equals the most advanced. */
+function byPreference({ servers, monitors }: GroupDocument): readonly ServerDocument[] {
+  const isResponding = ({ status }: ServerDocument) => !['down', 'suspect', 'faulty', 'unknown'].includes(status.kind);
+  const rank = (server: ServerDocument): number =>
+    (isInService(server) || server.status.kind === 'writes-refused' ? 0 : isResponding(server) ? 2 : 4) +
+    Number(server.role !== 'master');
+  const isAttended = ({ local_monitor }: ServerDocument) =>
+    monitors.some(({ monitor, is_live }) => is_live && monitor === local_monitor);
+  return servers
+    .filter(isAttended)
+    .toSorted((a, b) => rank(a) - rank(b) || (b.position?.offset ?? 0) - (a.position?.offset ?? 0));
+}
+
+function savedIn(services: Services, group: GroupDocument, { target, backup }: Pick<Args, 'target' | 'backup'>): Place {
+  const best = byPreference(group).find((server) => backup !== null || idOf(server) !== target.server);
+  return best === undefined ? target : placeOf(services, best);
+}
+
+/** False if a server adopts its own data, and no other is there. */
+function savesData({ target, saved, backup }: Args): boolean {
+  return backup !== null || saved.server !== target.server;
+}
+
+/** Whether a server becomes master only because its host has the backup. It may be one that must not stay master. */
+function movesMaster({ target, saved, backup }: Args): boolean {
+  return backup !== null && saved.server !== target.server;
+}
+
+function endingOf({ group, voters }: Pick<Args, 'group' | 'voters'>): Work<object> {
+  return {
+    title: `Ending the restore of ${group}`,
+    hosts: voters,
+    run: (context) => context.retry(() => change(context, group, { kind: 'restore', restore: null })),
+  };
+}
+
+function steps(args: Args): readonly Step<Args>[] {
+  const { group, voters, target, saved, backup, force } = args;
+  const stopping = { undo: endingOf(args), patienceMs: STOPPED_MS };
+  const intact = { ...stopping, leaves: 'The restore has ended, and no data was replaced.' };
+  const doubtful = {
+    ...stopping,
+    leaves: `The restore has ended. The group continues with the best data that its servers have, which may be the former or the new: check it. The former data is saved on ${hostOf(saved.monitor)}.`,
+  };
+  return [
+    {
+      title: backup === null ? `Checking ${target.server}` : `Trying the backup on ${hostOf(target.monitor)}`,
+      hosts: [target.monitor],
+      run: (context) => prepare(context, args),
+      leaves: UNCHANGED,
+    },
+    {
+      ...intact,
+      title: `Stopping the writes of ${group}`,
+      hosts: voters,
+      run: async (context) => context.amend({ saved: await context.retry(() => begin(context, args)) }),
+    },
+    {
+      ...intact,
+      title: `Saving the present data of ${saved.server}`,
+      hosts: [saved.monitor],
+      isSkipped: !savesData(args),
+      run: (context) => runJob(context, group, { kind: 'save' }),
+      ...(force && { warning: (error: AppError) => `the present data was not saved: ${error.message}` }),
+      leaves: `${intact.leaves} To restore without saving the present data, add --force.`,
+    },
+    {
+      ...doubtful,
+      title: `Loading the data on ${target.server}`,
+      hosts: [target.monitor],
+      run: (context) => load(context, args),
+    },
+    { ...doubtful, title: `Promoting ${target.server}`, hosts: voters, run: (context) => promote(context, args) },
+    ...laterSteps(args),
+  ];
+}
+
+/** From here on the group keeps the new data. A replica that cannot be reached must not keep it from failing over again. */
+function laterSteps(args: Args): readonly Step<Args>[] {
+  const { group, voters: hosts, target, saved, replicas, copying, settings } = args;
+  const leaves = 'The group keeps the new data. If a replica does not rejoin by itself: ts reinit ADDRESS';
+  const rebuild = (replica: Place): Step<Args> => ({
+    title: `Reinitializing ${replica.server}`,
+    hosts: [replica.monitor],
+    patienceMs: 0,
+    async run(context) {
+      await runJob(context, group, { kind: 'reinit', force: true });
+      context.amend({ copying: [...copying, replica] });
+    },
+    warning: ({ message }) =>
+      `${replica.server} still has the former data (${message.replace(/\s+/g, ' ')}). If it does not rejoin by itself: ts reinit ${replica.server}`,
+    undo: endingOf(args),
+    leaves,
+  });
+  return [
+    ...replicas.map(rebuild),
+    { ...endingOf(args), undo: endingOf(args), leaves },
+    {
+      title: `Restoring the settings of ${group}`,
+      isSkipped: settings === null,
+      run: async (context) => settings && context.retry(() => applySettings(context, settings, false), BRIEF_MS),
+      leaves: 'The group has the new data, but not the settings of the backup. To see them: ts backup config',
+    },
+    {
+      title: 'Copying the new data to the replicas',
+      hosts,
+      run: (context) =>
+        context.waitFor(() => missingCopy(context, args)).then(() => context.say(`${group} runs on the new data.`)),
+      leaves: 'The master has the new data, and the replicas continue to copy it.',
+    },
+    {
+      title: `Switching over to ${saved.server}`,
+      hosts,
+      isSkipped: !movesMaster(args),
+      run: async (context) =>
+        context.say(await context.retry(() => change(context, group, orderWith(context, group, saved.server)), 10_000)),
+      warning: ({ message }) => `${target.server} stays master: ${message}`,
+      leaves: 'The group has the new data.',
+    },
+  ];
+}
+
+function prepare(context: Context, { group, backup }: Args): Promise<unknown> {
+  return runJob(context, group, { kind: 'prepare', backup: backup ?? undefined });
+}
+
+function record(context: Context, { group, target, saved, backup }: Args, step: Restore['step']): Promise<string> {
+  return change(context, group, {
+    kind: 'restore',
+    restore: { server: target.server, saved: saved.server, backup, step },
+  });
+}
+
+/** Returns the server whose data is to be saved. The master may have changed since the plan. */
+async function begin(context: Context, args: Args): Promise<Place> {
+  const document = context.documentOf(args.group);
+  // The master of a restore that has begun counts as down, although it has the best data.
+  const recorded = restoreIn(context.snapshotOf(args.group))?.saved;
+  const chosen = document.servers.find((server) => idOf(server) === recorded);
+  const saved = chosen === undefined ? savedIn(context, document, args) : placeOf(context, chosen);
+  await record(context, { ...args, saved }, 'saving');
+  return saved;
+}
+
+function stepIn({ snapshotOf }: Context, group: string): Restore['step'] | undefined {
+  return restoreIn(snapshotOf(group))?.step;
+}
+
+async function load(context: Context, args: Args): Promise<void> {
+  const isLoaded = (): boolean => stepIn(context, args.group) === 'loaded';
+  await context.retry(async () => isLoaded() || record(context, args, 'loading'));
+  if (isLoaded()) return;
+  // An interrupted load may have used up what the first step has prepared.
+  if (context.isRepeated) await prepare(context, args);
+  await runJob(context, args.group, { kind: 'load' });
+  await context.retry(() => record(context, args, 'loaded'));
+}
+
+async function promote(context: Context, { group, target: { server } }: Args): Promise<void> {
+  await context.retry(async () => {
+    const step = stepIn(context, group);
+    // Without a restore, a forced promotion would disregard the data of the other servers.
+    if (step === undefined) throw new AppError('E_CONFLICT', 'the restore was ended by another command');
+    return step === 'rebuilding' || change(context, group, { kind: 'force', server });
+  });
+  await context.waitFor(() =>
+    context.documentOf(group).lease.remaining_ms === null ? `${server} is being unfenced` : null,
+  );
+  context.say(`${server} is the master, with the new data.`);
+}
+
+/** A status from before the restore does not count: the new data has a new lineage. */
+function missingCopy(context: Context, { group, copying }: Args): string | null {
+  const { master } = context.snapshotOf(group);
+  const find = (id: ServerId | null) => (id === null ? [] : (serverIn(context, group, id) ?? []));
+  const servers = copying.length === 0 ? [] : [master, ...copying.map(({ server }) => server)].flatMap(find);
+  const late = servers.find((each) => !isInService(each) || each.position?.lineage !== servers[0]?.position?.lineage);
+  return late === undefined ? null : `${late.server} ${isInService(late) ? 'has not reported yet' : late.status.text}`;
+}
