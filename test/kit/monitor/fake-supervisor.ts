@@ -7,6 +7,7 @@ import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
 import { upgradeProgress, type UpgradeHost } from '../../../src/api/upgrade.js';
 import { changePolicy, DEFAULT_POLICY, type AccessPolicy } from '../../../src/config/cluster/access.js';
+import { AppError } from '../../../src/platform/errors.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 
@@ -70,10 +71,6 @@ export function createFakeSupervisor(
     host: {
       check: () => ({ monitor: fake.monitor, is_drained: false, drain: null, is_safe: true, groups: [] }),
       mark: async () => undefined,
-      drain: async () => fake.answer,
-      undrain: async () => fake.answer,
-      changeMembers: async () => fake.answer,
-      rebalance: async () => fake.answer,
     },
     cluster: {
       hosts: () => [],
@@ -127,8 +124,15 @@ export function createFakeSupervisor(
       invite: () => '2027-01-01T00:00:00.000Z',
       respond: async () => ({ sealed: '' }),
     },
-    rotate: async ({ step, isDryRun }) => ({ done: !isDryRun, step, text: 'Done.' }),
-    release: async () => ({ done: true, groups: [], warnings: [] }),
+    operations: {
+      list: () => ({ monitor: fake.monitor, has_quorum: true, operations: [] }),
+      pending: () => [],
+      find: noOperation,
+      submit: async (request) => ({ plan: [`Nothing to ${request.kind}.`], warnings: [], groups: [], operation: null }),
+      cancel: noOperation,
+      continue: noOperation,
+    },
+    judgeSwitchover: async () => undefined,
     refusalOf: () => null,
     listenToSettings: () => () => undefined,
     listenToFenceAttempts: () => () => undefined,
@@ -155,6 +159,10 @@ export function createFakeSupervisor(
     ...changes,
   };
   return fake;
+}
+
+function noOperation(id: number): never {
+  throw new AppError('E_USAGE', `there is no operation ${id}`);
 }
 
 const SETTINGS = {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { previewOf } from '../../../sentinel/index.js';
-import { readTime } from '../../../src/cli/commands/wait-until.js';
+import { readTime } from '../../../src/cli/terminal/time.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';

@@ -194,7 +194,7 @@ describe('the losses of a change', () => {
   });
 
   it('need a confirmation, which --force does not give, except in a dry run', () => {
-    const none = { isForced: false, isConfirmed: false, isDryRun: false };
+    const none = { isForced: false, confirmation: false, isDryRun: false };
     const [losses, both] = [
       { risks: [], losses: ['loss'] },
       { risks: ['risk'], losses: ['loss'] },
@@ -202,10 +202,10 @@ describe('the losses of a change', () => {
     expect(() => requireConsent(both, { ...none, isForced: true }))
       .to.throw('loss')
       .with.property('code', 'E_UNCONFIRMED');
-    expect(() => requireConsent(both, { ...none, isConfirmed: true }))
+    expect(() => requireConsent(both, { ...none, confirmation: true }))
       .to.throw('risk')
       .with.property('code', 'E_UNSAFE');
-    for (const consent of [{ isConfirmed: true }, { isDryRun: true }])
+    for (const consent of [{ confirmation: true }, { isDryRun: true }])
       expect(requireConsent(losses, { ...none, ...consent })).to.deep.equal(['loss']);
   });
 });

@@ -2,7 +2,7 @@
 
 import { Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { rate } from './report.js';
-import { runKernelAlone, runWhole } from './run-in-order.js';
+import { runKernelAlone, runPairs, runWhole } from './run-in-order.js';
 import { createProgress, PROGRAM, runSeeds, UNLIMITED, type Simulation } from './run-seeds.js';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
@@ -23,6 +23,7 @@ export async function runSimulator(args: readonly string[], io: Io): Promise<num
     const simulation = toSimulation(flags);
     const budget = parseInteger('--budget', flags.budget, [100, 10_000_000]) ?? 100_000;
     if (flags.whole === true) return await runWhole(io, simulation);
+    if (flags.pairs === true) return await runPairs(io, simulation);
     if (flags.kernel === true) return await runKernelAlone(io, simulation);
     return flags.exhaustive === true ? search(io, simulation, budget) : await runSeeds(io, simulation);
   } catch (error) {
@@ -61,6 +62,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--without <rule...>', 'disable safety rules, to test the checkers')
     .option('--stop', 'stop at the first violation')
     .option('--whole', 'run whole monitors, and commands of ts against each other')
+    .option('--pairs', 'interrupt each operation at each step, and give a second command')
     .option('--kernel', 'run the safety kernel alone, under a random policy')
     .option('--exhaustive', 'explore all interleavings of a small world')
     .option('--budget <states>', 'maximum number of states to explore (default: 100000)')
@@ -87,8 +89,9 @@ function toSimulation(flags: Flags): Simulation {
       ...toArgs({ mixed: flags.mixed, seed: flags.seed, seeds: flags.seeds, from: flags.from, clocks }),
       ...toArgs({ jobs: flags.jobs, trace: flags.trace, stop: flags.stop }),
     ]);
-  if (flags.whole === true)
-    rejectWith('--whole', [
+  if (flags.pairs === true) rejectWith('--pairs', toArgs({ whole: flags.whole, kernel: flags.kernel }));
+  if (flags.whole === true || flags.pairs === true)
+    rejectWith(flags.whole === true ? '--whole' : '--pairs', [
       ...world,
       ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, jobs: flags.jobs, clocks, without }),
     ]);

@@ -33,6 +33,18 @@ export async function runWhole(io: Io, simulation: Simulation): Promise<number> 
 }
 
 /** Prints the report and returns the exit code. */
+export async function runPairs(io: Io, simulation: Simulation): Promise<number> {
+  const { runPair, CASE_COUNT } = await import('../whole/pairs.js');
+  return runInOrder(io, simulation, {
+    option: '--pairs',
+    counts: ['interrupted', 'done', 'stopped'],
+    run: runPair,
+    summarize: ({ interrupted, done, stopped }) =>
+      `${CASE_COUNT} seeds cover all cases once; ${interrupted} interruptions; ${done} operations done, ${stopped} failed or cancelled`,
+  });
+}
+
+/** Prints the report and returns the exit code. */
 export function runKernelAlone(io: Io, simulation: Simulation): Promise<number> {
   const rules = simulation.rules;
   return runInOrder(io, simulation, {

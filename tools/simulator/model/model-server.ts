@@ -267,6 +267,17 @@ export class ModelServer {
     this.hasSynced = this.role === 'master';
   }
 
+  /** Becomes a fenced master with other data, as when it loads a backup. */
+  replaceData(lineage: string, bytes: number): void {
+    this.#becomeMaster();
+    this.isFenced = true;
+    this.servesFullSync &&= false;
+    this.#lineages = [{ lineage, fromOffset: 0 }];
+    this.#position = positionOf(this.#lineages, bytes);
+    this.#latest = new RecentWrites();
+    this.hasSynced = true;
+  }
+
   promote({ isReturn } = { isReturn: false }): ActionResult {
     if (this.failsToPromote) return { isDone: false, reason: 'ERR cannot be promoted' };
     if (this.role === 'replica') {

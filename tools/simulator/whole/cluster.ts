@@ -9,6 +9,7 @@ import { createMonitorClient } from '../../../src/cli/client/monitor-client.js';
 import { runTs } from '../../../src/cli/main.js';
 import { HTTP_PORT } from '../../../src/platform/endpoint/host-port.js';
 import type { Tcp } from '../../../src/platform/endpoint/tcp.js';
+import { pause } from '../../../src/platform/timers.js';
 import { requireOneWriter } from '../checkers/one-writer.js';
 import { Network } from '../model/network.js';
 import { SeededRandom } from '../model/seeded-random.js';
@@ -31,7 +32,10 @@ export interface CommandResult {
 }
 
 /** These commands of `ts` reach servers, programs or the system directly, so they would leave the simulation. */
-const UNMODELLED = /^(?:check (?!quorum)|setup|join|report|backup|restore|adopt|run|rolling|restart|print keepalived)/;
+const UNMODELLED = /^(?:check (?!quorum)|setup|join|report|backup (?:verify|config)|run|print keepalived)/;
+
+/** The exit code after SIGHUP. */
+const KILLED = 129;
 
 /** Time passes only while a method of the cluster, of a host or of the clock is awaited. */
 export class SimulatedCluster {
@@ -42,6 +46,8 @@ export class SimulatedCluster {
   readonly hosts: readonly SimulatedHost[];
   /** The logs of all monitors, in the order of time. */
   readonly log: LogLine[] = [];
+  /** Called after a monitor has added a line to the log. */
+  onLine: (line: LogLine) => void = () => undefined;
   readonly #directory = mkdtempSync(join(tmpdir(), 'quorate-simulation-'));
   readonly #sockets: Sockets;
 
@@ -60,7 +66,11 @@ export class SimulatedCluster {
       sockets: this.#sockets,
       directory: this.#directory,
     };
-    this.hosts = numbers.map((n) => new SimulatedHost({ ...shared, n, onLine: (line) => void this.log.push(line) }));
+    const onLine = (line: LogLine): void => {
+      this.log.push(line);
+      this.onLine(line);
+    };
+    this.hosts = numbers.map((n) => new SimulatedHost({ ...shared, n, onLine }));
   }
 
   host(n: number): SimulatedHost {
@@ -69,24 +79,33 @@ export class SimulatedCluster {
     return host;
   }
 
-  /** Runs `ts` on host `n`, with that host's quorate.yaml. Throws for a command that has no model. */
+  /**
+   * Runs `ts` on host `n`, with that host's quorate.yaml. Throws for a command that has no model. `hangUp` kills it.
+   * The command of `ts rolling` is `restart {host}`, which restarts the servers there; any other fails.
+   */
   async ts(
     n: number,
     words: readonly string[],
     env: Readonly<Record<string, string | undefined>> = {},
+    hangUp?: AbortSignal,
   ): Promise<CommandResult> {
     if (UNMODELLED.test(words.join(' '))) throw new Error(`the simulator has no model of ts ${words.join(' ')}`);
     const output = { stdout: '', stderr: '' };
+    const killed = new Promise<number>((resolve) => hangUp?.addEventListener('abort', () => resolve(KILLED)));
     const code = await this.runClient(n, (timers, tcp) =>
-      runTs(words, {
-        stdout: { write: (text) => (output.stdout += text) },
-        stderr: { write: (text) => (output.stderr += text) },
-        env: { SUDO_USER: 'operator', ...env },
-        configFile: this.host(n).configFile,
-        nowUnixMs: () => this.clock.nowUnixMs(),
-        timers,
-        tcp,
-      }),
+      Promise.race([
+        killed,
+        runTs(words, {
+          stdout: { write: (text) => (output.stdout += text) },
+          stderr: { write: (text) => (output.stderr += text) },
+          env: { SUDO_USER: 'operator', ...env },
+          configFile: this.host(n).configFile,
+          nowUnixMs: () => this.clock.nowUnixMs(),
+          timers,
+          tcp,
+          runProgram: (args) => pause(timers, 1000).then(() => this.#runProgram(args)),
+        }),
+      ]),
     );
     return { code, ...output };
   }
@@ -133,6 +152,12 @@ export class SimulatedCluster {
   close(): void {
     for (const host of this.hosts) host.kill();
     rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  #runProgram([program, address]: readonly string[]): string | null {
+    if (program !== 'restart') return `there is no program ${program}`;
+    for (const server of this.servers.all()) if (server.id.startsWith(`${address}:`)) this.servers.restart(server);
+    return null;
   }
 
   /** Has no excuses: no server may accept writes beside one that its monitor counts as a member of its group. */

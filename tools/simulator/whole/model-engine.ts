@@ -13,6 +13,7 @@ import { redisKind } from '../../../src/engines/redis/redis-kind.js';
 import { NO_PROCESS, perform, SUPERSEDED, type ModelServer, type ServerCommand } from '../model/model-server.js';
 import { answerProbe, limitFullSyncs, type Probe } from '../model/replication.js';
 import { hostNumberOf } from './addresses.js';
+import { MODEL_JOBS, runModelJob } from './model-jobs.js';
 import { ServerConnection, type ConnectionOptions, type Failure } from './server-connection.js';
 
 type Host = Omit<ConnectionOptions, 'server'>;
@@ -30,7 +31,7 @@ const UNMODELLED = ['virtualAddresses', 'readerAddresses', 'powerFence', 'watchd
 export function modelEngineOf(name: string, host: Host): EngineKind {
   if (name !== redisKind.name) throw new Error(`the simulator has no model of the engine ${name}`);
   const kind: LedKind = redisKind;
-  return { ...kind, open: (settings) => openEngine(settings, host) };
+  return { ...kind, jobs: () => MODEL_JOBS, open: (settings) => openEngine(settings, host) };
 }
 
 function openEngine(settings: EngineSettings, host: Host): Engine<EngineSettings> {
@@ -83,6 +84,7 @@ function attach(id: ServerId, limits: Limits, host: Host): EngineServer {
     follow: (master, { timeoutMs }) => send(timeoutMs, { kind: 'follow', master }),
     hold: (forMs, timeoutMs) => send(timeoutMs, { kind: 'hold', timeoutMs: forMs }),
     resume: ({ timeoutMs }) => send(timeoutMs, { kind: 'resume' }),
+    runJob: (job) => runModelJob(job, id, host),
     release: ({ mayUnfence, timeoutMs }) =>
       connection.request(
         timeoutMs,

@@ -32,6 +32,9 @@ const COMMANDS: readonly ((host: string) => string)[] = [
   () => 'rotate secret',
   (host) => `drain ${host}`,
   (host) => `undrain ${host}`,
+  (host) => `reinit ${host} --group telemetry --yes --timeout 30`,
+  () => 'restart --group telemetry --timeout 30',
+  () => 'rebalance --masters',
 ];
 
 /** With `--force`, the last two may stop writes, but never allow two masters. */
@@ -54,7 +57,7 @@ const CHANGES: readonly ((random: SeededRandom, site: SimulatedSite) => string)[
   (random) => `config unset ${random.pick(Object.keys(SETTINGS))} --yes --group telemetry`,
   (random) => `config rollback ${random.between(1, 6)} --yes`,
   (_, site) => `add group cache --servers ${HOSTS.map((n) => site.server(n, CACHE_PORT).id).join(',')}`,
-  () => 'remove group cache',
+  () => 'remove group cache --yes',
 ];
 
 /** Each begins a fault on host `n`, and returns what ends it. */
@@ -105,8 +108,8 @@ function refuseExcuse(excuse: string): never {
 
 function outcomeOf(command: string, { code, stdout, stderr }: CommandResult): ChangeOutcome {
   if (code === EXIT.ok) return stdout.includes('Nothing to change') ? 'not stored' : 'stored';
-  // A removal fails without an error code while a server is not released yet. An earlier command may have stored it.
-  const isUnfinished = command.startsWith('remove group') && !stderr.includes('[E_');
+  // A removal is an operation, which can fail after it has stored its revision.
+  const isUnfinished = command.startsWith('remove group') && !stderr.includes('Nothing was changed');
   return isUnfinished || stderr.includes('[E_TIMEOUT]') ? 'unknown' : 'not stored';
 }
 

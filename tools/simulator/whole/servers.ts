@@ -1,6 +1,7 @@
 // The model servers beside whole monitors: how they are started and killed, who reaches them, and their clients.
 
 import { serverId, type ServerId } from '../../../sentinel/index.js';
+import type { Backup } from '../../../src/engines/contract/jobs.js';
 import { holds, type Mark } from '../model/lineage.js';
 import { ModelServer } from '../model/model-server.js';
 import { replicate, type ServersById } from '../model/replication.js';
@@ -13,6 +14,8 @@ export class Servers {
   readonly members = new Map<ServerId, readonly ServerId[]>();
   /** By server: until when the watchdog admits its own monitor without a lease. */
   readonly admittedUntilMs = new Map<ServerId, number>();
+  /** The repository, oldest first. */
+  readonly backups: { readonly of: ServerId; readonly backup: Backup; readonly stream: ModelServer['data'] }[] = [];
   /** Whether the monitors that start from now on find a gate on their hosts. */
   hasGate = false;
   readonly #medium: Medium;

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
+import { engineOf } from '../../../../src/engines/registry.js';
 import { Jobs, type JobGroup } from '../../../../src/monitor/jobs/jobs.js';
 import { PeerChannel } from '../../../../src/net/peers/channel.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
@@ -40,6 +41,7 @@ describe('the job schedule of a monitor that has just started', () => {
       }),
       document: () => ({ hosts: HOSTS, groups: [] }),
       resolver: { self, localAddress: () => null, addressesOf: () => [], find: async () => null },
+      engineOf,
       runId: 'second',
       log: listLog([]),
       timers,

@@ -57,21 +57,10 @@ describe('a monitor with access keys that denies anonymous reads', () => {
       return allowed;
     };
     expect(await allowedTo(READER)).to.deep.equal([]);
-    const inGroup = [
-      'order',
-      'failover',
-      'pause',
-      'resume',
-      'notifications/test',
-      'drain',
-      'undrain',
-      'rebalance',
-      'jobs/start',
-    ];
+    const inGroup = ['order', 'failover', 'pause', 'resume', 'notifications/test', 'jobs/start'];
     expect(await allowedTo(OPERATOR)).to.have.members([
       ...inGroup.map((path) => `${GROUP}/${path}`),
-      '/api/v1/host/drain',
-      '/api/v1/host/undrain',
+      ...['submit', 'x/cancel', 'x/continue'].map((path) => `/api/v1/operations/${path}`),
     ]);
     expect(await allowedTo(ADMIN)).to.have.length(changes.length);
   });
@@ -84,11 +73,9 @@ describe('a monitor with access keys that denies anonymous reads', () => {
     expect(bed.supervisor.requests).to.have.length(2);
   });
 
-  it('lets only an administrator start the jobs that replace data', async () => {
-    for (const kind of ['prepare', 'save', 'load', 'reinit']) {
-      expect(refusalOf(await send(OPERATOR, `${GROUP}/jobs/start`, { kind }))).to.include('needs the role admin');
-      expect((await send(ADMIN, `${GROUP}/jobs/start`, { kind })).status).to.equal(200);
-    }
+  it('lets nobody start the jobs that replace data, which are steps of operations', async () => {
+    for (const kind of ['prepare', 'save', 'load', 'reinit', 'restart'])
+      expect((await send(ADMIN, `${GROUP}/jobs/start`, { kind })).status).to.equal(400);
   });
 
   it('audits the name of a key only if its holder has signed', async () => {

@@ -19,10 +19,12 @@ import { keysDocumentSchema } from '../../../../src/api/keys.js';
 import { lostDocumentSchema } from '../../../../src/api/lost.js';
 import { notificationsDocumentSchema, notificationTestDocumentSchema } from '../../../../src/api/notifications.js';
 import { groupOverviewSchema } from '../../../../src/api/overview.js';
-import { placementDocumentSchema } from '../../../../src/api/placement.js';
+import {
+  operationDocumentSchema,
+  operationsDocumentSchema,
+  submissionDocumentSchema,
+} from '../../../../src/api/operation.js';
 import { healthDocumentSchema, probeDocumentSchema } from '../../../../src/api/probe.js';
-import { releaseDocumentSchema } from '../../../../src/api/release.js';
-import { rotationDocumentSchema } from '../../../../src/api/rotation.js';
 import { serverDocumentSchema } from '../../../../src/api/server.js';
 import { statusDocumentSchema } from '../../../../src/api/status.js';
 import { upgradeDocumentSchema } from '../../../../src/api/upgrade.js';
@@ -50,12 +52,12 @@ const DOCUMENTS: Readonly<Record<string, Schema>> = {
   event: eventDocumentSchema,
   forecast: whyDocumentSchema,
   host: hostDocumentSchema,
-  placement: placementDocumentSchema,
+  operation: operationDocumentSchema,
+  operations: operationsDocumentSchema,
+  submission: submissionDocumentSchema,
   configuration: configDocumentSchema,
   'configuration change': configChangeDocumentSchema,
   keys: keysDocumentSchema,
-  release: releaseDocumentSchema,
-  rotation: rotationDocumentSchema,
   members: membersDocumentSchema,
   offer: offerDocumentSchema,
   upgrade: upgradeDocumentSchema,

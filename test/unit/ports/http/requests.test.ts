@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
+import { resolveServer } from '../../../../src/api/member-changes.js';
 import {
-  drainBody,
   failoverBody,
+  operationBody,
   orderBody,
   parseBody,
   pauseBody,
   type BodySchema,
-  resolveServer,
 } from '../../../../src/ports/http/requests.js';
 
 const SERVERS = ['10.0.0.5:6379', '10.0.0.5:6380', '10.0.0.6:6379', '[fd00::5]:6379'].map(serverId);
@@ -45,10 +45,11 @@ describe('resolving a server that an operator named', () => {
 
 describe('parseBody', () => {
   const INVALID: readonly (readonly [BodySchema<unknown>, unknown, string])[] = [
-    [drainBody, undefined, 'the body must be a JSON object'],
-    [drainBody, [], 'the body must be a JSON object'],
-    [drainBody, { owner: 'a\nb' }, '"owner" must be one line of at most 128 characters'],
-    [drainBody, { force: 'yes' }, '"force" must be true or false'],
+    [operationBody, undefined, 'the body must be a JSON object'],
+    [operationBody, [], 'the body must be a JSON object'],
+    [operationBody, { kind: 'drain', owner: 'a\nb' }, '"owner" must be one line of at most 128 characters'],
+    [operationBody, { kind: 'drain', force: 'yes' }, '"force" must be true or false'],
+    [operationBody, { kind: 'switchover', at: 'soon' }, '"at" must be a time'],
     [orderBody, { ordre: [] }, 'unknown field "ordre"'],
     [orderBody, { order: [] }, '"order" must be a list of 1 to'],
     [orderBody, { order: [5] }, '"order" must be a list of 1 to'],
@@ -63,6 +64,6 @@ describe('parseBody', () => {
   }
 
   it('fills in defaults', () => {
-    expect(parseBody(drainBody, {})).to.deep.equal({ owner: 'api', reason: '', isForced: false });
+    expect(parseBody(operationBody, { kind: 'drain' })).to.deep.equal({ kind: 'drain', yes: false, dry_run: false });
   });
 });

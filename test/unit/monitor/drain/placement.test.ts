@@ -1,15 +1,14 @@
 import { expect } from 'chai';
-import type { GroupSnapshot, ServerOutlook } from '../../../sentinel/index.js';
-import { orderWithMaster, placementDocument } from '../../../src/api/placement.js';
-import { sampleSnapshot, serversWith } from '../../kit/monitor/sample-snapshot.js';
-import { M, S } from '../../kit/worlds/lab.js';
+import type { GroupSnapshot, ServerOutlook } from '../../../../sentinel/index.js';
+import { orderWithMaster, placementOf } from '../../../../src/monitor/drain/placement.js';
+import { sampleSnapshot, serversWith } from '../../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../../kit/worlds/lab.js';
 
 const HEALTHY = sampleSnapshot();
 const SUCCESSORS: readonly ServerOutlook[] = [6, 7].map((n) => ({ server: S(n), kind: 'successor', rank: n - 5 }));
 
 function sourceOf(changes: Partial<GroupSnapshot>, servers = SUCCESSORS, rejoin: 'automatic' | 'manual' = 'automatic') {
   return {
-    monitor: M(5),
     groupNames: () => [HEALTHY.group],
     snapshot: () => ({ ...HEALTHY, ...changes }),
     forecast: () => ({ servers, hosts: [], budget: null }),
@@ -29,13 +28,13 @@ describe('the placement of a group', () => {
     ['nothing with a manual rejoin', sourceOf({}, SUCCESSORS, 'manual'), []],
   ] as const) {
     it(`offers ${what}`, () => {
-      expect(placementDocument(source).masters[0]?.candidates).to.deep.equal(expected.map((n) => S(n)));
+      expect(placementOf(source)[0]?.candidates).to.deep.equal(expected.map((n) => S(n)));
     });
   }
 
   it('prefers a master only if its priority is better', () => {
     const isPreferred = (priority: number) =>
-      placementDocument(sourceOf({ servers: serversWith(S(5), { priority }) })).masters[0]?.is_preferred;
+      placementOf(sourceOf({ servers: serversWith(S(5), { priority }) }))[0]?.isPreferred;
     expect([1, 1000, 0].map(isPreferred)).to.deep.equal([true, false, false]);
   });
 

@@ -1,28 +1,24 @@
 import { expect } from 'chai';
-import type { GroupPlacement } from '../../../../../src/api/placement.js';
-import {
-  mastersByHost,
-  planDrain,
-  planRebalance,
-  type Plan,
-} from '../../../../../src/cli/commands/drain/spread-plan.js';
+import { serverId } from '../../../../sentinel/index.js';
+import type { GroupPlacement } from '../../../../src/monitor/drain/placement.js';
+import { mastersByHost, planDrain, planRebalance, type Moves } from '../../../../src/monitor/drain/spread-plan.js';
 
 const hostAt = (n: number): string => `10.0.0.${n + 1}`;
 
 /** `counts[n]` masters on host n, each with a replica on every other host. */
 function cluster(counts: readonly number[]): GroupPlacement[] {
-  const servers = counts.map((_, n) => `${hostAt(n)}:6379`);
+  const servers = counts.map((_, n) => serverId(`${hostAt(n)}:6379`));
   return servers.flatMap((master, n) =>
     Array.from({ length: counts[n] ?? 0 }, (_, index) => ({
       group: `g${n}-${index}`,
       master,
       candidates: servers.filter((server) => server !== master),
-      is_preferred: false,
+      isPreferred: false,
     })),
   );
 }
 
-function countsAfter(groups: readonly GroupPlacement[], plan: Plan): number[] {
+function countsAfter(groups: readonly GroupPlacement[], plan: Moves): number[] {
   return [...mastersByHost(groups, plan)].toSorted(([a], [b]) => a.localeCompare(b)).map(([, count]) => count);
 }
 
@@ -53,13 +49,15 @@ describe('the plan to spread masters', () => {
   }
 
   it('makes room for the groups that have only one candidate', () => {
-    const groups = cluster([4, 0, 0]).map((each, n) => (n < 2 ? each : { ...each, candidates: ['10.0.0.2:6379'] }));
+    const groups = cluster([4, 0, 0]).map((each, n) =>
+      n < 2 ? each : { ...each, candidates: [serverId('10.0.0.2:6379')] },
+    );
     expect([...planDrain(groups, hostAt(0)).values()]).to.deep.equal([3, 3, 2, 2].map((n) => `10.0.0.${n}:6379`));
   });
 
   it('moves a preferred master only for a drain, and one without candidates never', () => {
     const groups = cluster([4, 0]).map((each, n) =>
-      n < 2 ? { ...each, is_preferred: true } : { ...each, candidates: [] },
+      n < 2 ? { ...each, isPreferred: true } : { ...each, candidates: [] },
     );
     expect(planRebalance(groups).size).to.equal(0);
     expect([...planDrain(groups, hostAt(0)).keys()]).to.deep.equal(['g0-0', 'g0-1']);

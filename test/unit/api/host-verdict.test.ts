@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { verdictOf } from '../../../../../src/cli/commands/drain/drain.js';
+import { verdictOf } from '../../../src/api/host.js';
 
 describe('the verdict on a host', () => {
   it('names the group that blocks the drain, however many others are active', () => {

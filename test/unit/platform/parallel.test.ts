@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { mapInParallel } from '../../../../../src/cli/commands/drain/parallel.js';
-import { waitFor } from '../../../../kit/wait-for.js';
+import { mapInParallel } from '../../../src/platform/parallel.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 describe('parallel changes', () => {
   it('start nothing after a failure, and report it only when those in progress have finished', async () => {

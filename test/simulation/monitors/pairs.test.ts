@@ -1,0 +1,26 @@
+import { expect } from 'chai';
+import { bySuite } from '../../kit/sweeps.js';
+
+/** See test/kit/run-ts.ts for why this is no static import. */
+const pairs = () => import('../../../tools/simulator/whole/pairs.js');
+
+describe('pairs of operations', () => {
+  it('are interrupted at every step that each runs on a healthy cluster @long', async function () {
+    this.timeout(300_000);
+    const { COMMANDS, countSteps } = await pairs();
+    const counted: string[] = [];
+    for (const command of COMMANDS)
+      counted.push(`${command.line}: ${command.steps === 0 ? 0 : await countSteps(command)}`);
+    expect(counted).to.deep.equal(COMMANDS.map(({ line, steps }) => `${line}: ${steps}`));
+  });
+
+  // The stride is coprime to the number of cases, and to the number of interruptions.
+  for (let index = 0; index < bySuite({ short: 6, long: 60 }); index++) {
+    const seed = 61 + 173 * index;
+    it(`end, and leave a healthy cluster with one master and every write: seed ${seed}`, async () => {
+      const { violation, interrupted, trace } = await (await pairs()).runPair(seed);
+      expect(violation, trace.slice(-60).join('\n')).to.equal(null);
+      expect(interrupted).to.be.above(0);
+    });
+  }
+});
