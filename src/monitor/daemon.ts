@@ -41,14 +41,14 @@ import type { GroupBuilder } from './groups/build-group.js';
 import { Applier } from './cluster/applier.js';
 import { ClusterController } from './cluster/cluster-control.js';
 import { Cluster } from './cluster/cluster.js';
-import { requireConsent, switchoverLosses } from './consequences.js';
+import { requireConsent, switchoverLosses } from './cluster/consequences.js';
 import { guaranteesOf } from './groups/guarantees.js';
 import { HostReports } from './cluster/host-reports.js';
 import { CoreHost } from './core/core-host.js';
 import type { CoreLoopOptions } from './core/core-loop.js';
-import type { Credentials } from './credentials.js';
+import type { Credentials } from './host/credentials.js';
 import { createDuplicateIdentities, type DuplicateIdentities } from './cluster/duplicate-identity.js';
-import type { Environment } from './environment.js';
+import type { Environment } from './host/environment.js';
 import { createEventFunnel, type EventFunnel } from './events/event-funnel.js';
 import type { Group, Stop } from './groups/group.js';
 import { Groups } from './groups/groups.js';
@@ -60,7 +60,7 @@ import { createRequests } from './core/pending-requests.js';
 import { ReaderAddresses } from './groups/reader-addresses.js';
 import { createRelays } from './groups/relay.js';
 import { Operations } from './operations/operations.js';
-import { createServices } from './operations/services.js';
+import { createServices } from './operations/kinds/parts.js';
 import { Releases } from './release/releases.js';
 import { RootRequests } from './cluster/root-requests.js';
 import { Rotation } from './rotation/rotation.js';
@@ -130,14 +130,7 @@ export class Daemon {
     const { file, timers } = options;
     this.#self = file.started.config.monitor;
     this.#records = new Map(options.store.records);
-    this.#channel = new PeerChannel({
-      self: this.#self,
-      // The parts publish their first reports before the links exist.
-      send: (to, message) => void (this.#hasLinks && this.links.sendOnTopic(to, message)),
-      isLinked: (peer) => this.links.isLinked(peer),
-      isHost: (peer) => this.#cluster.hosts().includes(peer),
-      timers,
-    });
+    this.#channel = this.#createChannel();
     this.#requests = createRequests({ timers });
     this.#duplicates = createDuplicateIdentities(options);
     this.#cores = new CoreHost({
@@ -170,27 +163,9 @@ export class Daemon {
     this.addresses = this.#createAddressBook();
     this.#releases = this.#createReleases();
     this.#root = new RootRequests(options);
-    this.#applier = new Applier({
-      ...options,
-      root: this.#root,
-      releases: this.#releases,
-      addresses: this.addresses,
-      cluster: this.#cluster,
-      groups: this.#groups,
-      reports: this.#reports,
-      records: this.#records,
-      onReport: () => this.#joining.noteMembers(),
-      otherFindings: () => [...this.#rotation.findings(), ...(this.#pod?.findings() ?? [])],
-      onGroups: (names) => this.#events.setGroups(names),
-      onReceivers: (receivers) => this.#events.notifier.update({ channels: options.channels(receivers) }),
-    });
+    this.#applier = this.#createApplier();
     this.#events = this.#createEventFunnel();
-    this.#host = new HostController({
-      ...options,
-      config: () => this.config(),
-      groups: this.#groups,
-      submitToCore: (...given) => this.#submitToCore(...given),
-    });
+    this.#host = this.#createHostController();
     this.#controller = this.#createController();
     this.#rotation = this.#createRotation();
     this.#joining = this.#createJoining();
@@ -397,6 +372,43 @@ export class Daemon {
     return this.#options.store.write(this.#records);
   }
 
+  #createChannel(): PeerChannel {
+    return new PeerChannel({
+      self: this.#self,
+      // The parts publish their first reports before the links exist.
+      send: (to, message) => void (this.#hasLinks && this.links.sendOnTopic(to, message)),
+      isLinked: (peer) => this.links.isLinked(peer),
+      isHost: (peer) => this.#cluster.hosts().includes(peer),
+      timers: this.#options.timers,
+    });
+  }
+
+  #createApplier(): Applier {
+    return new Applier({
+      ...this.#options,
+      root: this.#root,
+      releases: this.#releases,
+      addresses: this.addresses,
+      cluster: this.#cluster,
+      groups: this.#groups,
+      reports: this.#reports,
+      records: this.#records,
+      onReport: () => this.#joining.noteMembers(),
+      otherFindings: () => [...this.#rotation.findings(), ...(this.#pod?.findings() ?? [])],
+      onGroups: (names) => this.#events.setGroups(names),
+      onReceivers: (receivers) => this.#events.notifier.update({ channels: this.#options.channels(receivers) }),
+    });
+  }
+
+  #createHostController(): HostController {
+    return new HostController({
+      ...this.#options,
+      config: () => this.config(),
+      groups: this.#groups,
+      submitToCore: (...given) => this.#submitToCore(...given),
+    });
+  }
+
   #createPod(): Pod | null {
     const file = this.#options.file.started;
     const {
@@ -536,7 +548,6 @@ export class Daemon {
       services: createServices({ ...parts, ...others }, this.#channel),
       requireQuorum: () => this.#controller.requireQuorum(),
       restoring: () => this.#groups.names().filter((group) => this.#groupStateOf(group)?.restore !== undefined),
-      hosts,
       nowUnixMs,
       log,
     });

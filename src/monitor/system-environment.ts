@@ -9,7 +9,7 @@ import { createCoprocessPool } from '../platform/processes/coprocess.js';
 import { createRunCommand } from '../platform/processes/run-command.js';
 import { uptimeAfter } from '../platform/processes/uptime.js';
 import { processorMs, systemTimers as timers } from '../platform/timers.js';
-import type { Environment } from './environment.js';
+import type { Environment } from './host/environment.js';
 
 export function systemEnvironment(own: Pick<Environment, 'log' | 'lastLines' | 'crash' | 'guardSocket'>): Environment {
   const nowUnixMs = Date.now;

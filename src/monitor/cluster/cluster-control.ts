@@ -62,11 +62,11 @@ import { countText } from '../../platform/values/measure-text.js';
 import { isoTime } from '../../platform/values/times.js';
 import { answerOf, evenText, NO_MAJORITY_HINT, type Answer } from '../../texts/refusals.js';
 import { UNDECIDED, type Cluster } from './cluster.js';
-import type { Credentials } from '../credentials.js';
+import type { Credentials } from '../host/credentials.js';
 import { discoverGroup } from './discovery.js';
 import type { TrackedFile } from './host-file.js';
 import type { HostReports } from './host-reports.js';
-import { RemovalPauses } from '../release/removal-pauses.js';
+import { RemovalPauses } from './removal-pauses.js';
 import {
   additionRisks,
   awaitLateServers,
@@ -76,7 +76,7 @@ import {
   loginRisks,
   requireConsent,
   type Consequences,
-} from '../consequences.js';
+} from './consequences.js';
 import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import { isHostName, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import { addressesOf, type Resolver, type Resolving } from '../../platform/endpoint/resolver.js';

@@ -14,7 +14,7 @@ import type { FileSystem } from '../../platform/files/file-system.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Cluster } from './cluster.js';
-import type { Credentials } from '../credentials.js';
+import type { Credentials } from '../host/credentials.js';
 import type { TrackedFile } from './host-file.js';
 import { listsMembers } from './host-findings.js';
 import type { HostReports } from './host-reports.js';

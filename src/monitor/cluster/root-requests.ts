@@ -8,7 +8,7 @@ import type { MonitorConfig } from '../../config/config.js';
 import { expectedFrom, isSelfUpdating, PERMITS_NAME, type Permit } from '../../config/permits.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
 import { pollUntil } from '../../platform/timers.js';
-import type { Environment } from '../environment.js';
+import type { Environment } from '../host/environment.js';
 import type { TrackedFile } from './host-file.js';
 
 export interface RootRequestsOptions extends Pick<Environment, 'fs' | 'timers' | 'log'> {

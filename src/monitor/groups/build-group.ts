@@ -24,7 +24,7 @@ import type { Caller, EngineSettings, Home, Identity, Relay } from '../../engine
 import { serverId, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { withDependency } from './dependent-engine.js';
 import { AppError } from '../../platform/errors.js';
-import type { Environment } from '../environment.js';
+import type { Environment } from '../host/environment.js';
 import { Guards } from './guards.js';
 import { AuditPace } from '../../engines/contract/audit-pace.js';
 import { releaseServer } from '../release/release-server.js';

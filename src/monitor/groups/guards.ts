@@ -9,7 +9,7 @@ import { GuardLink } from '../../host/fence/guard/guard-link.js';
 import { GUARD_SOCKET } from '../../host/fence/guard/protocol.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { listenerOf, type Resolver, type ThisHost } from '../../platform/endpoint/resolver.js';
-import type { Environment } from '../environment.js';
+import type { Environment } from '../host/environment.js';
 
 export interface GuardsOptions extends Pick<Environment, 'timers' | 'guardSocket'> {
   readonly resolver: Resolver;

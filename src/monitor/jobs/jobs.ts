@@ -21,7 +21,7 @@ import { createMutex } from '../../platform/mutex.js';
 import { mapInSlices, pause, within, type Cancel, type Timers } from '../../platform/timers.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { isoTime } from '../../platform/values/times.js';
-import type { Environment } from '../environment.js';
+import type { Environment } from '../host/environment.js';
 import {
   backupSummary,
   dueJob,

@@ -3,9 +3,9 @@
 import { AppError, errorMessage, type ErrorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
-import type { StepContext, Work } from './kind.js';
+import type { StepContext, Work } from './kinds/kind.js';
 import { withLine, type OperationRecord } from './record.js';
-import type { Services } from './services.js';
+import type { Services } from './kinds/parts.js';
 
 export interface AttemptOptions {
   readonly record: OperationRecord;

@@ -2,13 +2,15 @@
 
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { Cluster } from '../cluster/cluster.js';
-import type { Step } from './kind.js';
+import type { Step, Work } from './kinds/kind.js';
 import { KINDS } from './kinds/index.js';
 import { decodeRecords, encodeRecords, type OperationRecord, type Situation } from './record.js';
 
 export interface LedgerOptions {
   readonly self: MonitorId;
   readonly cluster: Pick<Cluster, 'operations' | 'storeOperations' | 'snapshot' | 'hosts'>;
+  /** Undefined if this monitor does not run the group. */
+  readonly votersOf: (group: string) => readonly MonitorId[] | undefined;
   readonly nowUnixMs: () => number;
 }
 
@@ -42,7 +44,19 @@ export class Ledger {
     const usable = cluster
       .snapshot()
       .monitors.flatMap((each) => (each.isLive && each.muted === null ? each.monitor : []));
-    return { self, usable: usable.toSorted(), nowUnixMs: nowUnixMs(), stepsOf: (record) => this.stepsOf(record) };
+    return {
+      self,
+      usable: usable.toSorted(),
+      nowUnixMs: nowUnixMs(),
+      ableTo: (work) => this.#ableTo(work),
+      stepsOf: (record) => this.stepsOf(record),
+    };
+  }
+
+  #ableTo(work: Work<object> | undefined): readonly MonitorId[] {
+    const [all, wanted] = [this.#options.cluster.hosts(), work?.hosts];
+    const able = wanted !== undefined && 'votersOf' in wanted ? this.#options.votersOf(wanted.votersOf) : wanted;
+    return able?.filter((host) => all.includes(host)) ?? all;
   }
 
   /** Empty if this version does not know the kind, or cannot read its arguments. */

@@ -16,15 +16,15 @@ import { AppError } from '../../platform/errors.js';
 import type { Cancel } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import { errorWithGroup, groupToName, withGroup } from '../../texts/advice.js';
-import { requireConsent } from '../consequences.js';
-import { UNCHANGED, type Plan } from './kind.js';
+import { requireConsent } from '../cluster/consequences.js';
+import { UNCHANGED, type Plan } from './kinds/kind.js';
 import { KINDS } from './kinds/index.js';
 import { Ledger, type LedgerOptions } from './ledger.js';
 import { abandoned, advanced, errorOf, failed, holderAmong, stopped, workOf } from './record.js';
 import type { OperationRecord, Situation } from './record.js';
 import { absenceText, Runner, type RunnerOptions } from './runner.js';
 
-export interface OperationsOptions extends LedgerOptions, Omit<RunnerOptions, 'ledger'> {
+export interface OperationsOptions extends Omit<LedgerOptions, 'votersOf'>, Omit<RunnerOptions, 'ledger'> {
   /** Rejects with AppError E_NO_QUORUM or E_NOT_MEMBER unless the cluster can store anything. */
   readonly requireQuorum: () => Promise<void>;
   /** The groups whose state records a restore. */
@@ -42,7 +42,9 @@ export class Operations implements OperationControl {
 
   constructor(options: OperationsOptions) {
     this.#options = options;
-    this.#ledger = new Ledger(options);
+    const votersOf = (group: string) =>
+      options.services.supervisor.snapshot(group)?.monitors.map(({ monitor }) => monitor);
+    this.#ledger = new Ledger({ ...options, votersOf });
     this.#runner = new Runner({ ...options, ledger: this.#ledger });
   }
 
@@ -71,8 +73,9 @@ export class Operations implements OperationControl {
   }
 
   find(id: number): OperationDocument {
-    const { self, hosts } = this.#options;
-    if (!hosts().includes(self)) throw new AppError('E_NOT_MEMBER', `${hostOf(self)} is not a host of the cluster`);
+    const { self, cluster } = this.#options;
+    if (!cluster.hosts().includes(self))
+      throw new AppError('E_NOT_MEMBER', `${hostOf(self)} is not a host of the cluster`);
     return this.#describe(this.#recordOf(id));
   }
 
@@ -178,8 +181,7 @@ export class Operations implements OperationControl {
       const orphans = isIdle && this.#ledger.hasQuorum() ? restoring() : [];
       const group = orphans.find((name) => before.includes(name) && services.supervisor.snapshot(name)?.hasQuorum);
       if (group !== undefined) {
-        const voters = services.supervisor.snapshot(group)?.monitors.map(({ monitor }) => monitor);
-        const plan = { title: `end the abandoned restore of ${group}`, group, args: { group, voters }, lines: [] };
+        const plan = { title: `end the abandoned restore of ${group}`, group, args: { group }, lines: [] };
         // The next sweep tries again.
         this.#insert({ kind: 'end-restore' }, 'quorated', plan).catch(() => undefined);
       }

@@ -7,7 +7,7 @@ import { MAX_OPERATIONS_LENGTH } from '../../config/cluster/register.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import { monitorSchema } from '../../platform/values/schemas.js';
-import type { Step, Work } from './kind.js';
+import type { Step, Work } from './kinds/kind.js';
 
 export const logSchema = z.readonly(z.array(z.object({ step: z.int(), text: z.string() })));
 
@@ -74,6 +74,8 @@ export interface Situation {
   /** The hosts that can vote now, sorted. */
   readonly usable: readonly MonitorId[];
   readonly nowUnixMs: number;
+  /** The hosts of the cluster that can do the work, whether they are up or not. */
+  readonly ableTo: (work: Work<object> | undefined) => readonly MonitorId[];
   readonly stepsOf: (record: OperationRecord) => readonly Step<object>[];
 }
 
@@ -86,7 +88,7 @@ export function workOf(record: OperationRecord, { stepsOf }: Pick<Situation, 'st
 /** The operation that holds the lock. An undo that waits for an absent host does not, or that host could not be replaced. */
 export function holderAmong(records: readonly OperationRecord[], situation: Situation): OperationRecord | undefined {
   const canProceed = (record: OperationRecord): boolean =>
-    workOf(record, situation)?.hosts?.some((host) => situation.usable.includes(host)) ?? true;
+    situation.ableTo(workOf(record, situation)).some((host) => situation.usable.includes(host));
   return records.find((record) => record.state === 'running' || (record.state === 'undoing' && canProceed(record)));
 }
 
@@ -130,7 +132,7 @@ export function abandoned(record: OperationRecord, situation: Situation): Operat
 /** The writer keeps the operation if it can do the work. */
 function assigned(record: OperationRecord, situation: Situation): OperationRecord {
   const { self, usable } = situation;
-  const hosts = workOf(record, situation)?.hosts ?? [self];
+  const hosts = situation.ableTo(workOf(record, situation));
   const coordinator = [self, ...usable].find((host) => hosts.includes(host)) ?? hosts[0] ?? self;
   return { ...record, coordinator, claims: 0 };
 }

@@ -12,14 +12,12 @@ import { Attempt, type Progress } from './attempt.js';
 import type { Ledger } from './ledger.js';
 import * as transitions from './record.js';
 import { logSchema, workOf, type OperationRecord, type Situation } from './record.js';
-import type { Services } from './services.js';
+import type { Services } from './kinds/parts.js';
 
 export interface RunnerOptions {
   readonly ledger: Ledger;
   readonly services: Services;
   readonly channel: PeerChannel;
-  /** The hosts of the cluster. */
-  readonly hosts: () => readonly MonitorId[];
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
 
@@ -93,7 +91,11 @@ export class Runner {
     const { ledger } = this.#options;
     for (const [id, { control, current }] of this.#shifts) {
       const latest = ledger.find(id);
-      if (current !== null && (!isSameTurn(latest, current.record) || isBeingCancelled(latest))) control.abort();
+      if (
+        current !== null &&
+        (!isSameTurn(latest, current.record) || isBeingCancelled(latest) || !isAble(latest, ledger.situation()))
+      )
+        control.abort();
     }
     const pending = ledger.records().filter((record) => !hasEnded(record));
     const hasQuorum = pending.length > 0 && ledger.hasQuorum();
@@ -107,7 +109,7 @@ export class Runner {
 
   /** What this monitor should do about an operation on which it is not working; null if nothing. */
   #dueTransition(record: OperationRecord, situation: Situation): Transition | null {
-    const { ledger, services, hosts } = this.#options;
+    const { ledger, services } = this.#options;
     const { self, usable, nowUnixMs } = situation;
     const place = usable.indexOf(self);
     if (place < 0) return null;
@@ -118,12 +120,13 @@ export class Runner {
     const [step, work] = [ledger.stepsOf(record)[record.step], workOf(record, situation)];
     if (work === undefined || (record.state === 'running' && step?.command !== undefined)) return null;
     const claim: Transition = (latest) => ({ ...latest, coordinator: self, claims: latest.claims + 1 });
-    if (record.coordinator === self) return claim;
-    const unattendedMs = this.#unattendedMs(record, usable, services.timers.nowMs()) - place * TICK_MS;
-    const able = (work.hosts ?? hosts()).filter((host) => hosts().includes(host));
+    const able = situation.ableTo(work);
+    if (record.coordinator === self && able.includes(self)) return claim;
+    const ready = usable.filter((host) => able.includes(host));
+    const unattendedMs = this.#unattendedMs(record, ready, services.timers.nowMs()) - place * TICK_MS;
     if (unattendedMs < TAKEOVER_MS) return null;
     if (able.includes(self)) return claim;
-    if (able.some((host) => usable.includes(host))) return null;
+    if (ready.length > 0) return null;
     if (record.state === 'undoing') return able.length === 0 ? transitions.abandoned : null;
     const isOver = record.error !== null || able.length === 0 || unattendedMs >= (step?.patienceMs ?? record.timeoutMs);
     const error = new AppError('E_UNREACHABLE', absenceText(record), { hint: 'See ts status.' });
@@ -143,10 +146,10 @@ export class Runner {
     );
   }
 
-  /** For how long the coordinator of this turn has been unable to vote; 0 if it can. */
-  #unattendedMs(record: OperationRecord, usable: readonly MonitorId[], nowMs: number): number {
+  /** For how long the coordinator of this turn has not been among the hosts that are ready for the work; 0 if it is. */
+  #unattendedMs(record: OperationRecord, ready: readonly MonitorId[], nowMs: number): number {
     const [turn, known] = [turnOf(record), this.#unattendedSinceMs.get(record.id)];
-    const atMs = known?.turn === turn && !usable.includes(record.coordinator) ? known.atMs : nowMs;
+    const atMs = known?.turn === turn && !ready.includes(record.coordinator) ? known.atMs : nowMs;
     this.#unattendedSinceMs.set(record.id, { turn, atMs });
     return nowMs - atMs;
   }
@@ -189,7 +192,9 @@ export class Runner {
     shift.current = { record, attempt };
     log.info({ operation: record.id, step: record.step + 1, activity: work.title }, isUndo ? 'undoing' : 'step');
     let error = await attempt.run();
-    while (isUndo && error !== null && !shift.control.signal.aborted) {
+    // Nothing is left to undo in a group that has been removed.
+    const isUndone = (): boolean => error === null || error.code === 'E_UNKNOWN_GROUP';
+    while (isUndo && error !== null && !isUndone() && !shift.control.signal.aborted) {
       attempt.progress = { ...attempt.progress, waitingFor: error.message };
       this.#publish();
       await pause(services.timers, TAKEOVER_MS);
@@ -197,8 +202,10 @@ export class Runner {
     }
     return (latest, situation) => {
       const reported = { ...latest, log: attempt.progress.log, args: attempt.args };
-      if (isUndo) return error === null ? transitions.undone(reported, situation) : null;
+      if (isUndo) return isUndone() ? transitions.undone(reported, situation) : null;
       if (error === null) return transitions.advanced(reported, latest.step + 1, situation);
+      // A monitor that has lost its vote in the group leaves the step to another.
+      if (latest.error === null && !isAble(latest, situation)) return null;
       return transitions.failed(reported, error, situation);
     };
   }
@@ -239,11 +246,15 @@ export function absenceText({ coordinator }: OperationRecord): string {
   return `the monitor on ${hostOf(coordinator)} is unreachable, or cannot vote`;
 }
 
+function isAble(record: OperationRecord, situation: Situation): boolean {
+  return situation.ableTo(workOf(record, situation)).includes(situation.self);
+}
+
 /** A write that assigns work to its own writer is also that monitor's claim. */
 function withOwnClaim(record: OperationRecord, situation: Situation): OperationRecord {
   const isCommand = record.state === 'running' && situation.stepsOf(record)[record.step]?.command !== undefined;
   const isOwn = record.coordinator === situation.self && record.claims === 0 && !isCommand && !hasEnded(record);
-  return isOwn ? { ...record, claims: 1 } : record;
+  return isOwn && isAble(record, situation) ? { ...record, claims: 1 } : record;
 }
 
 /** Identifies one monitor's attempt at one piece of work. */

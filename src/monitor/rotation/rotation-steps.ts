@@ -12,7 +12,7 @@ import type { Log } from '../../platform/log.js';
 import { MAX_SECRETS } from '../../platform/secrets.js';
 import { beginRotation, entryOf, valuesToSave, type KeyringEntry } from '../../store/keyring.js';
 import { credentialText, staleFileText, unfinishedText } from '../../texts/rotation-text.js';
-import type { Credentials } from '../credentials.js';
+import type { Credentials } from '../host/credentials.js';
 import type { Groups } from '../groups/groups.js';
 import type { TrackedFile } from '../cluster/host-file.js';
 

@@ -3,7 +3,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readHostFile } from '../../../src/config/read.js';
-import type { Environment } from '../../../src/monitor/environment.js';
+import type { Environment } from '../../../src/monitor/host/environment.js';
 import type { Stop } from '../../../src/monitor/groups/group.js';
 import { TrackedFile } from '../../../src/monitor/cluster/host-file.js';
 import { openMonitor, type Monitor } from '../../../src/monitor/monitor.js';

@@ -12,11 +12,11 @@ import { pause } from '../../../platform/timers.js';
 import { monitorSchema } from '../../../platform/values/schemas.js';
 import { abridged, drainText } from '../../../texts/maintenance-text.js';
 import { textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../consequences.js';
+import { switchoverLosses } from '../../cluster/consequences.js';
 import { countsText, planDrain, type Moves } from '../../drain/spread-plan.js';
-import { BRIEF_MS, defineKind, type Step } from '../kind.js';
-import { selectHost, type Services } from '../services.js';
-import type { Context } from './common.js';
+import { BRIEF_MS, defineKind, type Step } from './kind.js';
+import { selectHost, type Services } from './parts.js';
+import type { Context } from './actions.js';
 import { DEFAULT_PARALLEL, spreadStep } from './rebalance.js';
 import { orderWith, PLANNED } from './switchover.js';
 

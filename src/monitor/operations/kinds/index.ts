@@ -1,7 +1,7 @@
 // All kinds of operations. To add one, list it here and in OPERATION_KINDS.
 
 import type { OperationKind } from '../../../api/operation.js';
-import type { Kind } from '../kind.js';
+import type { Kind } from './kind.js';
 import { DRAIN, UNDRAIN } from './drain.js';
 import { ADD_HOST, REMOVE_HOST, REPLACE_HOST } from './members.js';
 import { REBALANCE } from './rebalance.js';

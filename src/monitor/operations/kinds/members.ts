@@ -10,9 +10,9 @@ import { AppError } from '../../../platform/errors.js';
 import { abridged } from '../../../texts/maintenance-text.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
 import { textOf } from '../../../texts/refusals.js';
-import { defineKind, type KindDefinition, type Plan, type Submitted } from '../kind.js';
-import { required, selectGroup, type Services } from '../services.js';
-import { change, idOf, monitorsSchema, type Context } from './common.js';
+import { defineKind, type KindDefinition, type Plan, type Submitted } from './kind.js';
+import { required, selectGroup, type Services } from './parts.js';
+import { change, idOf, monitorsSchema, type Context } from './actions.js';
 import { changeWatched, checkWatchedDeparture, serversOn, type WatchedChange } from './watched-members.js';
 
 const argsSchema = z.object({

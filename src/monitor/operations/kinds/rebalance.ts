@@ -7,11 +7,11 @@ import { AppError } from '../../../platform/errors.js';
 import { mapInParallel } from '../../../platform/parallel.js';
 import { abridged } from '../../../texts/maintenance-text.js';
 import { textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../consequences.js';
+import { switchoverLosses } from '../../cluster/consequences.js';
 import { countsText, planRebalance } from '../../drain/spread-plan.js';
-import { BRIEF_MS, defineKind, type Step } from '../kind.js';
-import { selectGroup } from '../services.js';
-import { change, type Context } from './common.js';
+import { BRIEF_MS, defineKind, type Step } from './kind.js';
+import { selectGroup } from './parts.js';
+import { change, type Context } from './actions.js';
 import { orderWith } from './switchover.js';
 
 export const DEFAULT_PARALLEL = 16;

@@ -12,11 +12,11 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pollUntil } from '../../../platform/timers.js';
 import { abridged } from '../../../texts/maintenance-text.js';
-import { awaitLateServers } from '../../consequences.js';
+import { awaitLateServers } from '../../cluster/consequences.js';
 import type { ReleasedServer } from '../../release/releases.js';
-import { BRIEF_MS, defineKind } from '../kind.js';
-import type { Services } from '../services.js';
-import type { Context } from './common.js';
+import { BRIEF_MS, defineKind } from './kind.js';
+import type { Services } from './parts.js';
+import type { Context } from './actions.js';
 
 const argsSchema = z.object({
   /** Null for all groups. */
@@ -54,10 +54,7 @@ export const RELEASE = defineKind<Args>({
     }
     await Promise.all(names.map((name) => awaitLateServers(() => supervisor.snapshot(name), timers)));
     const running = names.map((name) => ({ name, config: groups.settings(name), snapshot: supervisor.snapshot(name) }));
-    const obstacles = running.flatMap(({ name, config, snapshot }) => {
-      const obstacle = config === undefined || snapshot === undefined ? null : obstacleIn(config, snapshot);
-      return obstacle === null ? [] : `${name} cannot be released now: ${obstacle}`;
-    });
+    const obstacles = obstaclesTo(services, args);
     if (obstacles.length > 0 && !isForced) {
       throw new AppError('E_NOT_READY', obstacles.join('\n'), {
         hint: 'Nothing was changed. Repeat the command when ts status shows no problem. With --force, the other servers are released now, and the missing ones when they return.',
@@ -76,7 +73,11 @@ export const RELEASE = defineKind<Args>({
     {
       title: 'Removing the groups from the cluster configuration',
       async run(context) {
-        const { revision } = await context.retry(() => removeGroups(context, args, false), BRIEF_MS);
+        const { revision } = await context.retry(() => {
+          const obstacles = args.isForced ? [] : obstaclesTo(context, args);
+          if (obstacles.length > 0) throw new AppError('E_NOT_READY', obstacles.join('\n'));
+          return removeGroups(context, args, false);
+        }, BRIEF_MS);
         await context.waitFor(() => (context.releases.hasApplied(revision) ? null : 'the groups are being stopped'));
         context.amend({ revision });
       },
@@ -96,6 +97,14 @@ function namesIn({ supervisor }: Services, { group, revision }: Args): readonly 
   const isNew = (name: string) =>
     later.some(({ path, before }) => path.join() === `groups,${name}` && before === undefined);
   return configuration.groups.map(({ name }) => name).filter((name) => (group ?? name) === name && !isNew(name));
+}
+
+function obstaclesTo(services: Services, args: Args): readonly string[] {
+  return namesIn(services, args).flatMap((name) => {
+    const [config, snapshot] = [services.groups.settings(name), services.supervisor.snapshot(name)];
+    const obstacle = config === undefined || snapshot === undefined ? null : obstacleIn(config, snapshot);
+    return obstacle === null ? [] : `${name} cannot be released now: ${obstacle}`;
+  });
 }
 
 function removeGroups(services: Services, args: Args, isDryRun: boolean): Promise<ConfigChangeDocument> {

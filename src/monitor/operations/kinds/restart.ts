@@ -8,22 +8,20 @@ import { AppError } from '../../../platform/errors.js';
 import { serverSchema } from '../../../platform/values/schemas.js';
 import { previewText } from '../../../texts/forecast-text.js';
 import { answerOf, textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../consequences.js';
-import { BRIEF_MS, defineKind, UNCHANGED, type Step, type Work } from '../kind.js';
-import { selectGroup, selectServer, type Services } from '../services.js';
+import { switchoverLosses } from '../../cluster/consequences.js';
+import { BRIEF_MS, defineKind, UNCHANGED, type Step, type Work } from './kind.js';
+import { selectGroup, selectServer, type Services } from './parts.js';
 import {
   awaitLocalServer,
   change,
   isInService,
-  monitorsSchema,
   placeOf,
   placeSchema,
   runJob,
   serverIn,
-  votersIn,
   type Context,
   type Place,
-} from './common.js';
+} from './actions.js';
 import { PLANNED, switchAway } from './switchover.js';
 
 export const REINIT = defineKind({
@@ -57,7 +55,6 @@ export const REINIT = defineKind({
 
 const argsSchema = z.object({
   group: z.string(),
-  voters: monitorsSchema,
   replicas: z.readonly(z.array(placeSchema)),
   /** Null unless it is to be restarted. */
   master: z.nullable(placeSchema),
@@ -96,7 +93,6 @@ export const RESTART = defineKind<Args>({
     ];
     const args = {
       group,
-      voters: votersIn(document),
       replicas,
       master,
       canSwitch: forecast !== null,
@@ -163,15 +159,12 @@ function replicaStep({ group, force, waiting }: Args, { server, monitor }: Place
 }
 
 /** An operator's own pause is left as it is. */
-function masterSteps(
-  { group, voters, replicas, canSwitch, force, waiting }: Args,
-  master: Place,
-): readonly Step<Args>[] {
+function masterSteps({ group, replicas, canSwitch, force, waiting }: Args, master: Place): readonly Step<Args>[] {
   const isInPlace = !canSwitch || waiting.length > 0;
   const pauseIn = ({ snapshotOf }: Context) => snapshotOf(group).notes.find((note) => note.kind === 'paused');
   const resume: Work<Args> = {
     title: `Resuming the failovers of ${group}`,
-    hosts: voters,
+    hosts: { votersOf: group },
     run: (context) =>
       context.retry(
         async () => pauseIn(context)?.reason === PAUSE.reason && change(context, group, { kind: 'pause', pause: null }),
@@ -202,6 +195,6 @@ function masterSteps(
     },
     { ...inPlace, title: `Restarting ${master.server}`, run: restart, patienceMs: PAUSE.forMs },
     { ...inPlace, ...resume },
-    { title: `Waiting for the replicas of ${group}`, hosts: voters, run: awaitReplicas, leaves: STOPPED },
+    { title: `Waiting for the replicas of ${group}`, hosts: { votersOf: group }, run: awaitReplicas, leaves: STOPPED },
   ];
 }

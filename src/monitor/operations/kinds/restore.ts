@@ -11,27 +11,24 @@ import { AppError, errorMessage } from '../../../platform/errors.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import { zonedTime } from '../../../platform/values/times.js';
 import { restoreIn } from '../../jobs/backup-policy.js';
-import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from '../kind.js';
-import { required, selectGroup, selectServer, type Services } from '../services.js';
+import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from './kind.js';
+import { required, selectGroup, selectServer, type Services } from './parts.js';
 import {
   change,
   idOf,
   isInService,
-  monitorsSchema,
   placeOf,
   placeSchema,
   runJob,
   serverIn,
-  votersIn,
   type Context,
   type Place,
-} from './common.js';
+} from './actions.js';
 import { applySettings, settingsSchema, storedSettings } from './restored-settings.js';
 import { orderWith } from './switchover.js';
 
 const argsSchema = z.object({
   group: z.string(),
-  voters: monitorsSchema,
   /** Gets the new data, and becomes master. */
   target: placeSchema,
   /** Its present data is saved. */
@@ -96,13 +93,13 @@ export const ADOPT = defineKind<Args>({
 export const END_RESTORE = defineKind({
   role: 'admin',
   fields: [],
-  args: z.object({ group: z.string(), voters: monitorsSchema }),
+  args: z.object({ group: z.string() }),
   plan: async () => UNCHANGED,
   steps: (args) => [{ ...endingOf(args), leaves: 'The monitors will try again.' }],
 });
 
 async function findBackup(services: Services, document: GroupDocument, name: string) {
-  const asked = votersIn(document).map(async (monitor) => ({
+  const asked = services.snapshotOf(document.group).monitors.map(async ({ monitor }) => ({
     host: hostOf(monitor),
     response: await services.remote.listBackups(monitor, document.group).catch(errorMessage),
   }));
@@ -123,7 +120,7 @@ async function planOf(
   const others = document.servers.filter((each) => each !== server);
   const replicas = others.filter(({ local_monitor }) => local_monitor !== null).map((each) => placeOf(services, each));
   const saved = savedIn(services, document, { target, backup });
-  const args = { ...wanted, group, voters: votersIn(document), target, saved, replicas, copying: [] };
+  const args = { ...wanted, group, target, saved, replicas, copying: [] };
   const lines = [
     'Writes stop, and clients are disconnected.',
     ...(savesData(args) ? [`The present data is saved from ${saved.server}.`] : []),
@@ -162,16 +159,16 @@ function movesMaster({ target, saved, backup }: Args): boolean {
   return backup !== null && saved.server !== target.server;
 }
 
-function endingOf({ group, voters }: Pick<Args, 'group' | 'voters'>): Work<object> {
+function endingOf({ group }: Pick<Args, 'group'>): Work<object> {
   return {
     title: `Ending the restore of ${group}`,
-    hosts: voters,
+    hosts: { votersOf: group },
     run: (context) => context.retry(() => change(context, group, { kind: 'restore', restore: null })),
   };
 }
 
 function steps(args: Args): readonly Step<Args>[] {
-  const { group, voters, target, saved, backup, force } = args;
+  const { group, target, saved, backup, force } = args;
   const stopping = { undo: endingOf(args), patienceMs: STOPPED_MS };
   const intact = { ...stopping, leaves: 'The restore has ended, and no data was replaced.' };
   const doubtful = {
@@ -188,7 +185,7 @@ function steps(args: Args): readonly Step<Args>[] {
     {
       ...intact,
       title: `Stopping the writes of ${group}`,
-      hosts: voters,
+      hosts: { votersOf: group },
       run: async (context) => context.amend({ saved: await context.retry(() => begin(context, args)) }),
     },
     {
@@ -206,14 +203,20 @@ function steps(args: Args): readonly Step<Args>[] {
       hosts: [target.monitor],
       run: (context) => load(context, args),
     },
-    { ...doubtful, title: `Promoting ${target.server}`, hosts: voters, run: (context) => promote(context, args) },
+    {
+      ...doubtful,
+      title: `Promoting ${target.server}`,
+      hosts: { votersOf: group },
+      run: (context) => promote(context, args),
+    },
     ...laterSteps(args),
   ];
 }
 
 /** From here on the group keeps the new data. A replica that cannot be reached must not keep it from failing over again. */
 function laterSteps(args: Args): readonly Step<Args>[] {
-  const { group, voters: hosts, target, saved, replicas, copying, settings } = args;
+  const { group, target, saved, replicas, copying, settings } = args;
+  const hosts = { votersOf: group };
   const leaves = 'The group keeps the new data. If a replica does not rejoin by itself: ts reinit ADDRESS';
   const rebuild = (replica: Place): Step<Args> => ({
     title: `Reinitializing ${replica.server}`,

@@ -7,7 +7,7 @@ import { differenceText, withValue } from '../../../config/cluster/changes.js';
 import { groupsIn } from '../../../config/file/document.js';
 import { valueAt } from '../../../config/file/path.js';
 import { AppError } from '../../../platform/errors.js';
-import { monitorOf, type Services } from '../services.js';
+import { monitorOf, type Services } from './parts.js';
 
 export const settingsSchema = z.object({ backup: z.string(), entry: z.looseObject({ name: z.string() }) });
 type Settings = z.output<typeof settingsSchema>;

@@ -9,9 +9,9 @@ import type { OperationCommand } from '../../../api/operation.js';
 import { AppError } from '../../../platform/errors.js';
 import { mapInSlices, pause } from '../../../platform/timers.js';
 import { drainText } from '../../../texts/maintenance-text.js';
-import { defineKind, type Step, type Submitted } from '../kind.js';
-import type { Services } from '../services.js';
-import { monitorsSchema, type Context } from './common.js';
+import { defineKind, type Step, type Submitted } from './kind.js';
+import type { Services } from './parts.js';
+import { monitorsSchema, type Context } from './actions.js';
 import { drainStep, lossesOf, mannerOf, mannerSchema, undrainGroups } from './drain.js';
 import { spreadStep } from './rebalance.js';
 

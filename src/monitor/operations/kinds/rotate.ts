@@ -6,7 +6,7 @@ import { AppError } from '../../../platform/errors.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
 import { credentialText, finishAdvice, rotateCommand, SAVE_ADVICE, stepText } from '../../../texts/rotation-text.js';
 import { rotationSchema, STEPS } from '../../rotation/rotation.js';
-import { BRIEF_MS, defineKind } from '../kind.js';
+import { BRIEF_MS, defineKind } from './kind.js';
 
 const TITLES = {
   add: 'Distributing the new value',

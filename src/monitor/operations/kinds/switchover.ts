@@ -7,10 +7,10 @@ import { serverSchema } from '../../../platform/values/schemas.js';
 import { zonedTime } from '../../../platform/values/times.js';
 import { previewText } from '../../../texts/forecast-text.js';
 import { answerOf, textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../consequences.js';
-import { BRIEF_MS, defineKind, UNCHANGED } from '../kind.js';
-import { required, selectGroup, selectServer, type Services } from '../services.js';
-import { change, idOf, monitorsSchema, serverIn, votersIn, type Context } from './common.js';
+import { switchoverLosses } from '../../cluster/consequences.js';
+import { BRIEF_MS, defineKind, UNCHANGED } from './kind.js';
+import { required, selectGroup, selectServer, type Services } from './parts.js';
+import { change, idOf, serverIn, type Context } from './actions.js';
 
 export const PLANNED = { kind: 'failover', acceptLossBytes: 0, isPlanned: true } as const;
 
@@ -40,7 +40,6 @@ export const SWITCHOVER = defineKind({
   fields: ['group', 'host', 'at'],
   args: z.object({
     group: z.string(),
-    voters: monitorsSchema,
     /** Null for the best replica. */
     to: z.nullable(serverSchema),
     /** The losses that the operator has confirmed. */
@@ -58,13 +57,13 @@ export const SWITCHOVER = defineKind({
     const lines = [
       `At ${zonedTime(at ?? 0)}, if nothing changes: ${forecastOf(services, group, request, losses.length === 0)}`,
     ];
-    const args = { group, voters: votersIn(document), to, confirmed: losses, from: null };
+    const args = { group, to, confirmed: losses, from: null };
     return { title: `switch ${group} over${to === null ? '' : ` to ${to}`}`, group, args, lines, losses };
   },
-  steps: ({ group, voters, to, confirmed, from }) => [
+  steps: ({ group, to, confirmed, from }) => [
     {
       title: `Checking ${group}`,
-      hosts: voters,
+      hosts: { votersOf: group },
       async run(context) {
         const request = to === null ? PLANNED : orderWith(context, group, to);
         await context.retry(() => forecastOf(context, group, request), BRIEF_MS);
@@ -77,7 +76,7 @@ export const SWITCHOVER = defineKind({
     },
     {
       title: `Switching ${group} over`,
-      hosts: voters,
+      hosts: { votersOf: group },
       async run(context) {
         if (to !== null)
           context.say(await context.retry(() => change(context, group, orderWith(context, group, to)), BRIEF_MS));
@@ -94,7 +93,6 @@ export const REJOIN = defineKind({
   fields: ['group'],
   args: z.object({
     group: z.string(),
-    voters: monitorsSchema,
     failed: serverSchema,
     /** The order from before. Null if the group has no master, which a failover then gives it. */
     order: z.nullable(z.readonly(z.array(serverSchema))),
@@ -109,10 +107,11 @@ export const REJOIN = defineKind({
       order === null
         ? forecastOf(services, group, FAILOVER)
         : `${failed.server} will become a replica, catch up, and take over from ${master}.`;
-    const args = { group, voters: votersIn(document), failed: idOf(failed), order };
+    const args = { group, failed: idOf(failed), order };
     return { title: `rejoin ${failed.server}`, group, args, lines: [line] };
   },
-  steps({ group, voters: hosts, failed, order }) {
+  steps({ group, failed, order }) {
+    const hosts = { votersOf: group };
     const ask = (request: (context: Context) => PreviewedChange | null) => (context: Context) =>
       context.retry(async () => {
         const wanted = request(context);

@@ -6,9 +6,9 @@ import type { GroupDocument } from '../../../api/group.js';
 import { hostChange } from '../../../api/member-changes.js';
 import { serversIn } from '../../../config/file/document.js';
 import { textOf } from '../../../texts/refusals.js';
-import { BRIEF_MS } from '../kind.js';
-import type { Services } from '../services.js';
-import { idOf, type Context } from './common.js';
+import { BRIEF_MS } from './kind.js';
+import type { Services } from './parts.js';
+import { idOf, type Context } from './actions.js';
 
 export interface WatchedChange {
   /** The server to add, or to finish adding; null if there is none. */

@@ -1,12 +1,12 @@
 // The secrets, password and certificate, which SIGHUP reloads without a restart, and the keyring.
 
-import type { MonitorConfig } from '../config/config.js';
-import { readKeyring } from '../config/credential-files.js';
-import { MonitorTls } from '../net/tls/monitor-tls.js';
-import { DurableFile } from '../platform/files/durable-file.js';
-import type { FileSystem } from '../platform/files/file-system.js';
-import { createSealKey, unseal } from '../platform/seal.js';
-import { entryOf, keyringFile, valuesInForce, type Keyring, type KeyringEntry } from '../store/keyring.js';
+import type { MonitorConfig } from '../../config/config.js';
+import { readKeyring } from '../../config/credential-files.js';
+import { MonitorTls } from '../../net/tls/monitor-tls.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
+import { createSealKey, unseal } from '../../platform/seal.js';
+import { entryOf, keyringFile, valuesInForce, type Keyring, type KeyringEntry } from '../../store/keyring.js';
 
 export interface Credentials {
   /** Preferred first; empty if authentication is disabled. */

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { healthyReport, type GroupSnapshot } from '../../../sentinel/index.js';
+import { healthyReport, type GroupSnapshot } from '../../../../sentinel/index.js';
 import {
   additionRisks,
   awaitLateServers,
@@ -8,11 +8,11 @@ import {
   changeRisks,
   departureRisks,
   requireConsent,
-} from '../../../src/monitor/consequences.js';
-import { createManualTimers } from '../../kit/manual-timers.js';
-import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../kit/monitor/sample-host-file.js';
-import { sampleMonitor, sampleServer, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
-import { M, S } from '../../kit/worlds/lab.js';
+} from '../../../../src/monitor/cluster/consequences.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+import { ADDRESSES, HOSTS, sampleHostFile, TELEMETRY } from '../../../kit/monitor/sample-host-file.js';
+import { sampleMonitor, sampleServer, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { M, S } from '../../../kit/worlds/lab.js';
 
 describe('the risks of removing a group', () => {
   const lease = { isOn: true, localMonitor: HOSTS[0] ?? null, heldMs: 4000, promises: [] };

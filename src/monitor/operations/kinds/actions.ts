@@ -1,16 +1,15 @@
 // What the steps of several kinds of operations have in common.
 
 import * as z from 'zod/mini';
-import { monitorId, serverId, type Change, type MonitorId, type ServerId } from '../../../../sentinel/index.js';
-import type { GroupDocument } from '../../../api/group.js';
+import { serverId, type Change, type ServerId } from '../../../../sentinel/index.js';
 import type { JobDocument, JobRequest } from '../../../api/job.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { monitorSchema, serverSchema } from '../../../platform/values/schemas.js';
 import { textOf } from '../../../texts/refusals.js';
-import { BRIEF_MS, type StepContext } from '../kind.js';
-import { monitorOf, type Services } from '../services.js';
+import { BRIEF_MS, type StepContext } from './kind.js';
+import { monitorOf, type Services } from './parts.js';
 
 /** A step's context, whatever the arguments of its kind. */
 export type Context = Omit<StepContext<never>, 'amend'>;
@@ -27,10 +26,6 @@ export function placeOf(services: Services, server: ServerDocument): Place {
 
 export function idOf({ host, port }: ServerDocument): ServerId {
   return serverId(joinAddress(host, port));
-}
-
-export function votersIn({ monitors }: GroupDocument): readonly MonitorId[] {
-  return monitors.map(({ monitor }) => monitorId(monitor));
 }
 
 export function serverIn({ documentOf }: Services, group: string, id: ServerId): ServerDocument | undefined {

@@ -9,8 +9,8 @@ import { nextRevision } from '../../config/cluster/revision.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import type { Answer } from '../../texts/refusals.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { RELEASE_PERIOD_MS } from './releases.js';
+import type { Cluster } from './cluster.js';
+import { RELEASE_PERIOD_MS } from '../release/releases.js';
 
 export interface RemovalPausesOptions {
   readonly cluster: Pick<Cluster, 'revision' | 'store'>;

@@ -9,19 +9,19 @@ import {
   type PreviewedChange,
   type ProbeResult,
   type ServerId,
-} from '../../sentinel/index.js';
-import { questionDigest, type Consent } from '../api/consent.js';
-import { isServing } from '../api/group-status.js';
-import { GUARANTEE_TITLES, type Guarantee } from '../api/guarantee.js';
-import type { Supervisor } from '../api/supervisor.js';
-import { virtualAddressText, type GroupConfig } from '../config/config.js';
-import { DEFAULT_BACKUP_SETTINGS } from '../config/file/schema.js';
-import { minServers } from '../config/min-servers.js';
-import { engineOf } from '../engines/registry.js';
-import { AppError } from '../platform/errors.js';
-import { pollUntil, type Timers } from '../platform/timers.js';
-import { countText } from '../platform/values/measure-text.js';
-import { retentionOf } from './jobs/backup-policy.js';
+} from '../../../sentinel/index.js';
+import { questionDigest, type Consent } from '../../api/consent.js';
+import { isServing } from '../../api/group-status.js';
+import { GUARANTEE_TITLES, type Guarantee } from '../../api/guarantee.js';
+import type { Supervisor } from '../../api/supervisor.js';
+import { virtualAddressText, type GroupConfig } from '../../config/config.js';
+import { DEFAULT_BACKUP_SETTINGS } from '../../config/file/schema.js';
+import { minServers } from '../../config/min-servers.js';
+import { engineOf } from '../../engines/registry.js';
+import { AppError } from '../../platform/errors.js';
+import { pollUntil, type Timers } from '../../platform/timers.js';
+import { countText } from '../../platform/values/measure-text.js';
+import { retentionOf } from '../jobs/backup-policy.js';
 
 export interface Consequences {
   readonly risks: readonly string[];

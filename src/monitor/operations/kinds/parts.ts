@@ -1,25 +1,25 @@
 // The parts of a monitor that operations use, and the calls by which a plan asks other hosts.
 
 import * as z from 'zod/mini';
-import { hostOf, type GroupSnapshot, type MonitorId } from '../../../sentinel/index.js';
-import { backupsDocumentSchema, type BackupsDocument } from '../../api/backups.js';
-import { findServer } from '../../api/find-server.js';
-import { createGroupDocuments, type GroupDocument } from '../../api/group.js';
-import { hostDocumentSchema, withGroupsNamed, type HostDocument } from '../../api/host.js';
-import { JOBS } from '../../api/job.js';
-import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
-import type { PeerChannel } from '../../net/peers/channel.js';
-import { parseAddress } from '../../platform/endpoint/host-port.js';
-import type { Resolver } from '../../platform/endpoint/resolver.js';
-import { AppError } from '../../platform/errors.js';
-import type { Timers } from '../../platform/timers.js';
-import { serverSchema } from '../../platform/values/schemas.js';
-import { textOf } from '../../texts/refusals.js';
-import type { HostController } from '../drain/host-control.js';
-import type { Groups } from '../groups/groups.js';
-import type { Jobs } from '../jobs/jobs.js';
-import type { Releases } from '../release/releases.js';
-import type { Rotation } from '../rotation/rotation.js';
+import { hostOf, type GroupSnapshot, type MonitorId } from '../../../../sentinel/index.js';
+import { backupsDocumentSchema, type BackupsDocument } from '../../../api/backups.js';
+import { findServer } from '../../../api/find-server.js';
+import { createGroupDocuments, type GroupDocument } from '../../../api/group.js';
+import { hostDocumentSchema, withGroupsNamed, type HostDocument } from '../../../api/host.js';
+import { JOBS } from '../../../api/job.js';
+import { findSnapshot, type Supervisor } from '../../../api/supervisor.js';
+import type { PeerChannel } from '../../../net/peers/channel.js';
+import { parseAddress } from '../../../platform/endpoint/host-port.js';
+import type { Resolver } from '../../../platform/endpoint/resolver.js';
+import { AppError } from '../../../platform/errors.js';
+import type { Timers } from '../../../platform/timers.js';
+import { serverSchema } from '../../../platform/values/schemas.js';
+import { textOf } from '../../../texts/refusals.js';
+import type { HostController } from '../../drain/host-control.js';
+import type { Groups } from '../../groups/groups.js';
+import type { Jobs } from '../../jobs/jobs.js';
+import type { Releases } from '../../release/releases.js';
+import type { Rotation } from '../../rotation/rotation.js';
 
 export interface Parts {
   readonly supervisor: Supervisor;

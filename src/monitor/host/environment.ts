@@ -1,14 +1,14 @@
 // What a monitor receives from its host. `quorated` passes the real host, and the simulator a model of it.
 
-import type { MonitorConfig, ReceiverConfig } from '../config/config.js';
-import type { EngineKind } from '../engines/contract/engine-kind.js';
-import type { EngineName } from '../engines/registry.js';
-import type { Channel } from '../events/notifications/channels/channel.js';
-import type { Tcp } from '../platform/endpoint/tcp.js';
-import type { FileSystem } from '../platform/files/file-system.js';
-import type { Log } from '../platform/log.js';
-import type { CoprocessPool } from '../platform/processes/coprocess.js';
-import type { Timers } from '../platform/timers.js';
+import type { MonitorConfig, ReceiverConfig } from '../../config/config.js';
+import type { EngineKind } from '../../engines/contract/engine-kind.js';
+import type { EngineName } from '../../engines/registry.js';
+import type { Channel } from '../../events/notifications/channels/channel.js';
+import type { Tcp } from '../../platform/endpoint/tcp.js';
+import type { FileSystem } from '../../platform/files/file-system.js';
+import type { Log } from '../../platform/log.js';
+import type { CoprocessPool } from '../../platform/processes/coprocess.js';
+import type { Timers } from '../../platform/timers.js';
 
 export interface Environment {
   readonly timers: Timers;

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Change, Pause } from '../../../../sentinel/index.js';
 import { DEFAULT_POLICY } from '../../../../src/config/cluster/access.js';
 import type { Revision } from '../../../../src/config/cluster/revision.js';
-import { RemovalPauses } from '../../../../src/monitor/release/removal-pauses.js';
+import { RemovalPauses } from '../../../../src/monitor/cluster/removal-pauses.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 

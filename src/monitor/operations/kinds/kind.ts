@@ -1,12 +1,11 @@
 // What defines a kind of operation: how a request becomes a plan, and the steps that follow from the plan's arguments.
 
 import type * as z from 'zod/mini';
-import type { MonitorId } from '../../../sentinel/index.js';
-import type { OperationCommand, OperationRequest } from '../../api/operation.js';
-import type { Role } from '../../config/cluster/access.js';
-import type { AppError } from '../../platform/errors.js';
-import type { OperationRecord } from './record.js';
-import type { Services } from './services.js';
+import type { MonitorId } from '../../../../sentinel/index.js';
+import type { OperationCommand, OperationRequest } from '../../../api/operation.js';
+import type { Role } from '../../../config/cluster/access.js';
+import type { AppError } from '../../../platform/errors.js';
+import type { Services } from './parts.js';
 
 export interface KindDefinition<Args> {
   /** An operation with losses needs `admin` in any case. */
@@ -26,7 +25,12 @@ export interface Submitted extends OperationRequest {
   readonly by: string;
   readonly isDryRun: boolean;
   /** The operations that the cluster remembers, oldest first. */
-  readonly earlier: readonly OperationRecord[];
+  readonly earlier: readonly {
+    readonly id: number;
+    readonly kind: string;
+    readonly step: number;
+    readonly args: object;
+  }[];
 }
 
 export interface Plan<Args> {
@@ -48,8 +52,8 @@ export interface Plan<Args> {
 export interface Work<Args> {
   /** Begins with a capital, as in `Restarting 10.0.0.6:5432`. */
   readonly title: string;
-  /** The monitors that can do it. Default: all. */
-  readonly hosts?: readonly MonitorId[];
+  /** The monitors that can do it: a list, or whichever vote in a group at the time. Default: all. */
+  readonly hosts?: readonly MonitorId[] | { readonly votersOf: string };
   /** Rejects with an AppError. */
   run(context: StepContext<Args>): Promise<unknown>;
 }
