@@ -1,6 +1,7 @@
 // One seed of `npm run simulate -- --pairs`: an operation is interrupted at one of its steps, and a second command is given
 // at that moment, and again afterwards. Consecutive seeds enumerate all operations, steps and second commands.
 
+import { serverId } from '../../../sentinel/index.js';
 import type { OperationDocument, OperationsDocument } from '../../../src/api/operation.js';
 import { hasEnded } from '../../../src/api/operation.js';
 import type { StatusDocument } from '../../../src/api/status.js';
@@ -165,12 +166,22 @@ class PairRun {
       for (const server of this.#serversOn(port)) {
         const mark = servers.write(server);
         servers.replicate();
-        const isCopied = () =>
-          this.#serversOn(port).some((each) => each !== server && mark !== null && servers.has(each, mark));
-        if (mark !== null && (!this.#isLossy || isCopied())) marks.push(mark);
+        if (mark !== null && (!this.#isLossy || this.#copiesOf(mark, port) > 1)) marks.push(mark);
       }
     }
     clock.after(100, () => this.#keepWriting());
+  }
+
+  #copiesOf(mark: Mark, port: number): number {
+    return this.#serversOn(port).filter((server) => this.#site.cluster.servers.has(server, mark)).length;
+  }
+
+  #keepOnly(isKept: (mark: Mark, port: number) => boolean): void {
+    for (const [port, marks] of this.#writes)
+      this.#writes.set(
+        port,
+        marks.filter((mark) => isKept(mark, port)),
+      );
   }
 
   /** Returns when the fault has ended, and so have all operations. */
@@ -200,6 +211,8 @@ class PairRun {
     await this.#awaitOperations();
     this.#onStep = () => undefined;
     await interrupting;
+    // A monitor that has just woken up needs a moment to renew its lease.
+    await clock.sleep(100);
   }
 
   async #interrupt(interruption: Interruption, n: number, terminal: AbortController): Promise<void> {
@@ -221,6 +234,7 @@ class PairRun {
         return lasting().then(() => site.host(n).resume());
       case 'the coordinator is cut off':
         this.#isLossy = true;
+        this.#keepOnly((mark, port) => this.#copiesOf(mark, port) > 1);
         network.cut(n);
         return lasting().then(() => network.heal());
       case 'all hosts are killed':
@@ -244,11 +258,7 @@ class PairRun {
     const lost = members.filter((n) => n !== survivor);
     site.cluster.note(survivor, `fault: hosts ${lost.join(' and ')} are lost`);
     // The operator accepts the loss of what only those hosts have.
-    for (const [port, marks] of this.#writes)
-      this.#writes.set(
-        port,
-        marks.filter((mark) => site.cluster.servers.has(site.server(survivor, port), mark)),
-      );
+    this.#keepOnly((mark, port) => site.cluster.servers.has(site.server(survivor, port), mark));
     site.killHosts(...lost);
     await site.cluster.clock.sleep(8000);
     const result = await this.#ts(line, undefined, survivor);
@@ -285,6 +295,8 @@ class PairRun {
           throw new Violation('undone', texts.join(' '));
         const [, command] = advised.exec(texts.join(' ')) ?? [];
         if (command !== undefined) await this.#ts(command.startsWith('undrain') ? `${command} --force` : command);
+        const [, left, master] = /(\S+) is left as it is, because (\S+) is a master too/.exec(texts.join(' ')) ?? [];
+        if (left !== undefined && master !== undefined) site.cluster.servers.find(left)?.follow(serverId(master));
         if (texts.length > 0) throw new Error(texts.join(' '));
         return true;
       },

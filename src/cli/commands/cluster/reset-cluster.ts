@@ -42,6 +42,8 @@ export async function resetCluster(io: Io, options: ConfirmedOptions): Promise<n
     if (found.length > 0) await reset(io, client, found, { ...options, log });
     const hasRemoved = (await removeGone(client, { ...options, log }, found.length > 0)) || found.length > 0;
     if (options.group === undefined) await resetHosts(io, client, hasRemoved, { ...options, log });
+    // This comes last, because a restore that is in progress needs the cluster's quorum to give the group its master.
+    for (const { group } of options.dryRun === true ? [] : found) log(await awaitMaster(io, client, group));
     return found;
   });
   const result = { done: options.dryRun !== true, text: printed.join('\n'), previews };
@@ -99,7 +101,6 @@ async function reset(
     }
     if (waiting !== null) throw waiting;
   });
-  for (const { group } of previews) log(await awaitMaster(io, client, group));
 }
 
 function awaitMaster(io: Io, client: MonitorClient, name: string): Promise<string> {

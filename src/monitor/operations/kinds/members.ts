@@ -173,7 +173,8 @@ function describe(group: GroupDocument, wanted: Wanted): string | null {
   const { addition, removal } = ledChange(group, wanted);
   const adding =
     addition && (addition.host === undefined ? `add arbiter ${addition.arbiter}` : `add host ${addition.host}`);
-  if (removal === null) return adding;
+  const isKnown = wanted.added !== null && isMember(group, parseAddress(wanted.added).host);
+  if (removal === null) return adding && isKnown ? `${adding}, which is already a member` : adding;
   return adding === null ? `remove ${removal}` : `${adding} and, once it has synced, remove ${removal}`;
 }
 
