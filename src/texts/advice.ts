@@ -15,6 +15,7 @@ const COMMANDS = [
   'rebalance',
   'restart',
   'restore',
+  'backup config',
   'adopt',
   'reinit',
   'lost discard',
