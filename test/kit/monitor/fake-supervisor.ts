@@ -2,6 +2,7 @@
 
 import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
 import type { JobDocument } from '../../../src/api/job.js';
+import type { OperationRequest } from '../../../src/api/operation.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import type { ConfigRequest, HostChange } from '../../../src/api/config.js';
 import { createEventIds } from '../../../src/api/event-id.js';
@@ -18,6 +19,8 @@ export interface FakeSupervisor extends Supervisor {
   readonly requests: { readonly group: string; readonly change: Change }[];
   /** Every change of the cluster configuration or of its hosts that arrived. */
   readonly clusterRequests: (ConfigRequest | HostChange)[];
+  /** Every operation that was submitted. None is run. */
+  readonly submissions: (OperationRequest & { readonly isDryRun: boolean })[];
   policy: AccessPolicy;
   /** What the hosts run. */
   builds: readonly UpgradeHost[];
@@ -39,6 +42,7 @@ export function createFakeSupervisor(
     snapshots,
     requests: [],
     clusterRequests: [],
+    submissions: [],
     policy: DEFAULT_POLICY,
     builds: [],
     answer: { isDone: true, text: 'the order is set' },
@@ -128,7 +132,10 @@ export function createFakeSupervisor(
       list: () => ({ monitor: fake.monitor, has_quorum: true, operations: [] }),
       pending: () => [],
       find: noOperation,
-      submit: async (request) => ({ plan: [`Nothing to ${request.kind}.`], warnings: [], groups: [], operation: null }),
+      submit: async (request, _by, { isDryRun }) => {
+        fake.submissions.push({ ...request, isDryRun });
+        return { plan: [`Nothing to ${request.kind}.`], warnings: [], groups: [], operation: null };
+      },
       cancel: noOperation,
       continue: noOperation,
     },

@@ -170,7 +170,8 @@ describe('a cluster whose configuration changes while it runs', () => {
         'the longer lease',
         async () => ((await site.document(1, 'cache')).lease?.remaining_ms ?? 0) > 60_000,
       );
-      await site.run(3, 'remove', 'group', 'cache');
+      expect((await site.ts(3, 'remove', 'group', 'cache')).stderr).to.include('E_UNCONFIRMED');
+      await site.run(3, 'remove', 'group', 'cache', '--yes');
       expect((await site.ts(1, 'show', 'server', '--group', 'cache')).stderr).to.include('E_UNKNOWN_GROUP');
       expect(await site.run(3, 'remove', 'group', 'cache')).to.include('Nothing to change');
       await site.run(1, ...add);
@@ -195,7 +196,7 @@ describe('a cluster whose configuration changes while it runs', () => {
     expect(await site.run(1, 'add', 'group', 'late', '--servers', `${site.address(4)}:6399`, '--force')).to.include(
       'late cannot fail over until it has formed. Start the monitor on m3',
     );
-    await site.run(1, 'remove', 'group', 'late');
+    await site.run(1, 'remove', 'group', 'late', '--yes');
     await site.host(2).stop();
     await awaitLive(1, 1);
     const refused = await site.ts(1, 'config', 'set', 'down_after', '9s', '--group', 'telemetry');
@@ -235,7 +236,7 @@ describe('a cluster whose configuration changes while it runs', () => {
     const lost = (await site.configuration(4)).configuration.hosts
       .map((host) => Number(/\.(\d+):/.exec(host)?.[1]))
       .slice(0, 2);
-    await site.run(4, 'remove', 'group', 'cache');
+    await site.run(4, 'remove', 'group', 'cache', '--yes');
     await site.run(4, 'config', 'set', 'quorum', '2');
     site.killHosts(...lost);
     await awaitLive(4, 1);

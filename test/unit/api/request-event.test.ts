@@ -16,10 +16,6 @@ const ROWS: readonly (readonly [request: string, args: object | string, text: st
   [`POST ${GROUP}/lost/a1/drop`, {}, 'the deletion of the diverged writes a1'],
   [`POST ${GROUP}/lost/discard`, { server: '10.0.0.7' }, 'discarding the diverged writes of 10.0.0.7'],
   [`POST ${GROUP}/notifications/test`, {}, 'a notification test'],
-  [`POST ${GROUP}/drain`, {}, 'the drain of 10.0.0.5'],
-  [`POST ${GROUP}/undrain`, {}, 'undraining 10.0.0.5'],
-  [`POST ${GROUP}/members/native`, { change: 'add', server: '10.0.0.8' }, 'the addition of 10.0.0.8'],
-  [`POST ${GROUP}/rebalance`, {}, 'a rebalance'],
   ['SENTINEL FAILOVER', 'telemetry', 'a failover'],
   ['SENTINEL RESET', 'telemetry', 'SENTINEL RESET telemetry'],
   [`PUT ${GROUP}/order`, '{"order":["10.0.0.6","10.0', 'a new server order'],
@@ -36,6 +32,12 @@ describe('the event of a request', () => {
       expect(textOf(request, sent, { outcome: 'done' })).to.equal(`anna on 10.0.0.9 requested ${text}: done`);
     });
   }
+
+  it('names an operation, which has only been submitted', () => {
+    expect(textOf('operation 7', '(drain 10.0.0.5)', { outcome: 'submitted' })).to.equal(
+      'anna on 10.0.0.9 requested operation 7 (drain 10.0.0.5): submitted',
+    );
+  });
 
   it('explains why a test failed', () => {
     const failure = { outcome: 'failed', text: 'mail: no route' };

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { epoch, monitorId, type Note, type Outcome } from '../../../sentinel/index.js';
 import { eventDocument } from '../../../src/api/event.js';
+import type { OperationRequest } from '../../../src/api/operation.js';
 import { COMMANDS } from '../../../src/cli/sections.js';
 import { withGroup } from '../../../src/texts/advice.js';
 import { answerOf } from '../../../src/texts/refusals.js';
@@ -20,6 +21,7 @@ const VALUES: Readonly<Record<string, string>> = {
   NEW: '10.0.0.8',
   BYTES: '1',
   NAME: 'billing',
+  GROUP: 'billing',
 };
 
 const PAUSE = { untilUnixMs: 1_800_000_000_000, reason: 'new disks' };
@@ -46,13 +48,15 @@ describe('a command that a message suggests, in a cluster of several groups', ()
       // The sample hosts exist only in the documents.
       if (words[0] === 'drain' || words[0] === 'undrain') words[1] = '127.0.0.1';
       bed.supervisor.requests.length = 0;
+      bed.supervisor.submissions.length = 0;
       const { exitCode, stderr } = await run(...words);
       const line = `ts ${words.join(' ')}`;
       expect(exitCode, `${line}\n${stderr}`).not.to.equal(70);
       expect(stderr, line).not.to.match(
         /^Usage: |^See ts (--)?help|has been removed|select one|several groups|ambiguous/im,
       );
-      const others = bed.supervisor.requests.filter(({ group }) => group !== 'billing');
+      const { requests, submissions } = bed.supervisor;
+      const others = [...requests, ...submissions.filter(concernsOneGroup)].filter(({ group }) => group !== 'billing');
       expect(others, line).to.deep.equal([]);
     }
     return commands.size;
@@ -140,6 +144,11 @@ describe('a command that a message suggests, in a cluster of several groups', ()
     expect(withGroup(withGroup(text, 'a'), 'a')).to.equal(expected);
   });
 });
+
+/** The others concern hosts or the whole cluster, or have the group as their operand. */
+function concernsOneGroup({ kind, spread }: OperationRequest): boolean {
+  return !['drain', 'undrain', 'release', 'rotate'].includes(kind) && spread !== true;
+}
 
 /** The file without its comments. An expression in a template stands for a group, a number or an address. */
 function stringsOf({ text, comments }: SourceFile): string {

@@ -6,6 +6,7 @@ import type { GroupDocument } from '../../../src/api/group.js';
 import { COMMANDS } from '../../../src/cli/sections.js';
 import { ask, startHttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
+import { useMonitor } from './use-monitor.js';
 
 const HOST = {
   monitor: '10.0.0.5:26379',
@@ -67,7 +68,6 @@ describe('ts --dry-run and --json', () => {
 
   const PREVIEWS: readonly Case[] = [
     ['switchover', 'the preview'],
-    ['switchover 10.0.0.6 --at 03:00', 'the preview'],
     ['switchover --local', 'telemetry: the preview', () => ({ lease: { ...healthy.lease, is_enabled: true } })],
     ['failover', 'the preview'],
     ['add server 10.0.0.6 10.0.0.5 10.0.0.7', 'the preview'],
@@ -75,20 +75,7 @@ describe('ts --dry-run and --json', () => {
     ['pause --for 30m --reason disks', 'pause automatic failovers of telemetry for 30m: disks.'],
     ['resume', 'which are not paused'],
     ['resume', 'resume automatic failovers of telemetry.', () => ({ notes: [{ kind: 'paused', text: '' }] })],
-    ['rejoin', '10.0.0.6 would become a replica', () => withStatus('failed')],
-    ['rejoin', 'the preview', () => ({ ...withStatus('failed'), state: 'no-master' })],
-    ['drain 127.0.0.1', 'telemetry would move to another host'],
-    ['undrain 127.0.0.1', 'is not drained'],
-    ['rolling false {host}', 'Host 3 of 3, 10.0.0.5: false 10.0.0.5'],
-    ['rebalance', 'rebalance the queue leaders of telemetry.', () => ({ engine: 'rabbitmq' })],
     ['lost discard 10.0.0.6 --yes', 'would be destroyed', () => withStatus('diverged-writes-not-saved')],
-    ['add host 10.0.0.8', 'add host 10.0.0.8 to telemetry.'],
-    ['add host 10.0.0.7', 'already a member'],
-    ['add arbiter 10.0.0.8', 'add arbiter 10.0.0.8 to telemetry.'],
-    ['remove host 10.0.0.7', 'remove 10.0.0.7 from telemetry.'],
-    ['remove host 10.0.0.9', 'not a member'],
-    ['replace host 10.0.0.7 10.0.0.8', 'add host 10.0.0.8 to telemetry and, once it has synced, remove 10.0.0.7.'],
-    ['replace host 10.0.0.7 10.0.0.8', 'add arbiter 10.0.0.8', () => ({ servers: healthy.servers.slice(0, 2) })],
   ];
   for (const [line, expected, state] of PREVIEWS) {
     it(`a dry run of ${line} sends no change and prints "${expected}"`, async () => {
@@ -104,12 +91,6 @@ describe('ts --dry-run and --json', () => {
   const REFUSALS: readonly Case[] = [
     ['pause --for 8d --reason disks', 'E_USAGE'],
     ['resume', 'E_NO_QUORUM', () => ({ has_quorum: false })],
-    ['rebalance', 'E_ENGINE_OPERATION'],
-    ['add host 10.0.0.8', 'E_NO_QUORUM', () => ({ has_quorum: false })],
-    ['add host 10.0.0.8', 'E_NOT_MEMBER', () => ({ notes: [{ kind: 'not-member', text: '' }] })],
-    ['remove host 10.0.0.5', 'E_IS_MASTER'],
-    ['replace host 10.0.0.5 10.0.0.8', 'E_IS_MASTER'],
-    ['replace host 10.0.0.9 10.0.0.8', 'E_UNKNOWN_SERVER'],
   ];
   for (const [line, code, state] of REFUSALS) {
     it(`a dry run of ${line} reports ${code}`, async () => {
@@ -119,14 +100,7 @@ describe('ts --dry-run and --json', () => {
     });
   }
 
-  for (const line of [
-    'switchover',
-    'pause --for 30m --reason disks',
-    'resume',
-    'rejoin',
-    'rebalance',
-    'undrain 127.0.0.1',
-  ]) {
+  for (const line of ['switchover', 'pause --for 30m --reason disks', 'resume']) {
     it(`${line} --json sends the change and prints only JSON`, async () => {
       group = { ...healthy, ...withStatus('failed') };
       expect(JSON.parse((await run(`${line} --json`)).stdout)).to.include({ done: true });
@@ -139,5 +113,42 @@ describe('ts --dry-run and --json', () => {
       'groups[0].has_quorum': true,
       'groups[0].voting': 3,
     });
+  });
+});
+
+describe('a command that is an operation', () => {
+  const { bed, run } = useMonitor();
+
+  for (const [line, request] of [
+    ['switchover 10.0.0.6 --at 03:00', { kind: 'switchover', host: '10.0.0.6' }],
+    ['rejoin', { kind: 'rejoin' }],
+    ['drain 10.0.0.5 --parallel 4', { kind: 'drain', host: '10.0.0.5', parallel: 4 }],
+    ['undrain 10.0.0.5', { kind: 'undrain', host: '10.0.0.5' }],
+    ['rolling false {host}', { kind: 'rolling', full_stop: false }],
+    ['rebalance', { kind: 'rebalance' }],
+    ['rebalance --masters', { kind: 'rebalance', spread: true }],
+    ['add host 10.0.0.8', { kind: 'add-host', host: '10.0.0.8' }],
+    ['add arbiter 10.0.0.8', { kind: 'add-host', host: '10.0.0.8', arbiter: true }],
+    ['remove host 10.0.0.7', { kind: 'remove-host', host: '10.0.0.7' }],
+    ['replace host 10.0.0.7 10.0.0.8', { kind: 'replace-host', host: '10.0.0.7', new_host: '10.0.0.8' }],
+  ] as const) {
+    it(`${line} submits it, as a dry run if requested, and prints only JSON with --json`, async () => {
+      const { submissions, requests, clusterRequests } = bed.supervisor;
+      const plan = `Nothing to ${request.kind}.`;
+      const stdout = `${plan}\nNothing was changed: this was a dry run.\n`;
+      const jsonOf = async (...options: string[]): Promise<unknown> =>
+        JSON.parse((await run(...line.split(' '), '--json', ...options)).stdout);
+      expect(await run(...line.split(' '), '--dry-run')).to.deep.equal({ exitCode: 0, stdout, stderr: '' });
+      expect(await jsonOf('--dry-run')).to.deep.equal({ done: false, text: stdout.trim(), operation: null });
+      expect(await jsonOf()).to.deep.equal({ done: true, text: plan, operation: null });
+      expect(submissions.map(({ isDryRun }) => isDryRun)).to.deep.equal([true, true, false]);
+      for (const submission of submissions) expect(submission).to.include(request);
+      expect([...requests, ...clusterRequests]).to.deep.equal([]);
+    });
+  }
+
+  it('is refused with more parallel requests than a monitor accepts', async () => {
+    const { exitCode } = await run('drain', '10.0.0.5', '--parallel', '33');
+    expect([exitCode, bed.supervisor.submissions]).to.deep.equal([64, []]);
   });
 });

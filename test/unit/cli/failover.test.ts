@@ -2,8 +2,6 @@ import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { previewOf } from '../../../sentinel/index.js';
 import { readTime } from '../../../src/cli/terminal/time.js';
-import { createManualTimers } from '../../kit/manual-timers.js';
-import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
 import { sampleSnapshot, serversWith } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
@@ -126,27 +124,20 @@ describe('ts switchover and ts failover', () => {
     expect([exitCode, stderr]).to.deep.equal([1, 'ts: 10.0.0.5:6379 is the only server of the group [E_NO_REPLICA]\n']);
   });
 
-  it('--at does not wait if the user may not make changes', async () => {
+  it('--at schedules nothing if the user may not make changes', async () => {
     await bed.restart({ secret: 'a secret that this user cannot read' });
     bed.supervisor.preview = (_group, change) => previewOf(Lab.healthy({ self: 5 }).state, change);
     const { stderr } = await run('switchover', '--at', '03:00');
-    expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('Waiting until');
+    expect(stderr).to.include('[E_UNAUTHORIZED]');
+    expect(bed.supervisor.submissions).to.deep.equal([]);
   });
 
-  it('--at prints a preview immediately, waits, and then switches over', async () => {
-    const timers = createManualTimers();
-    let output = '';
-    const stderr = { write: (text: string) => (output += text), columns: 80 };
-    const at = new Date(Date.now() + 90_000).toISOString();
-    const waiting = ts(['switchover', '--at', at, '--monitor', bed.address], { timers, stderr });
-    await waitFor('the countdown', () => output.includes('left'));
-    expect(output).to.match(/^Waiting until [^]*\r1m:\d\ds left/);
+  it('--at leaves the wait and the switchover to the monitors', async () => {
+    const at = Date.UTC(2100, 0, 1, 3);
+    expect((await run('switchover', '10.0.0.6', '--at', new Date(at).toISOString())).exitCode).to.equal(0);
+    expect(bed.supervisor.submissions).to.have.length(1);
+    expect(bed.supervisor.submissions[0]).to.include({ kind: 'switchover', host: '10.0.0.6', at, isDryRun: false });
     expect(bed.supervisor.requests).to.deep.equal([]);
-    timers.advance(100_000);
-    const { exitCode, stdout } = await waiting;
-    expect(exitCode).to.equal(0);
-    expect(stdout).to.match(SWITCHOVER_TEXT);
-    expect(bed.supervisor.requests).to.have.length(1);
   });
 });
 
