@@ -47,6 +47,7 @@ function openEngine(settings: EngineSettings, host: Host): Engine<EngineSettings
     attach: (server) => attach(server, limits, host),
     requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
     reconfigure,
+    cautions: () => Promise.resolve(host.servers.cautions),
     noteGroup: ({ servers }) => {
       for (const server of servers)
         if (hostNumberOf(server) === host.owner.n) host.servers.members.set(server, servers);

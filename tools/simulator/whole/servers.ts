@@ -1,6 +1,7 @@
 // The model servers beside whole monitors: how they are started and killed, who reaches them, and their clients.
 
 import { serverId, type ServerId } from '../../../sentinel/index.js';
+import type { Caution } from '../../../src/engines/contract/engine.js';
 import type { Backup } from '../../../src/engines/contract/jobs.js';
 import { holds, type Mark } from '../model/lineage.js';
 import { ModelServer } from '../model/model-server.js';
@@ -18,6 +19,8 @@ export class Servers {
   readonly backups: { readonly of: ServerId; readonly backup: Backup; readonly stream: ModelServer['data'] }[] = [];
   /** Whether the monitors that start from now on find a gate on their hosts. */
   hasGate = false;
+  /** What the engine says about any change of master. */
+  cautions: readonly Caution[] = [];
   readonly #medium: Medium;
   readonly #servers = new Map<ServerId, ModelServer>();
   readonly #exitListeners = new Map<ServerId, Set<() => void>>();
