@@ -64,7 +64,14 @@ export const operationDocumentSchema = documentSchema(() => ({
   /** Null until it has ended. */
   ended_at: stringOrNull,
   /** What its steps have reported, oldest first. Of a long log, only the end is kept. */
-  log: z.array(z.object({ step: number, text: string })),
+  log: z.array(
+    z.object({
+      /** The step that has reported it. */
+      step: number,
+      /** One line. */
+      text: string,
+    }),
+  ),
   /** Why it has failed, or who has cancelled it; otherwise null. */
   error: orNull(z.object({ code: z.enum(ERROR_CODES), message: string, hint: string })),
   /** After a failure or a cancellation: what stays changed. */

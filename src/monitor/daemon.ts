@@ -51,6 +51,7 @@ import { createDuplicateIdentities, type DuplicateIdentities } from './cluster/d
 import type { Environment } from './host/environment.js';
 import { createEventFunnel, type EventFunnel } from './events/event-funnel.js';
 import type { Group, Stop } from './groups/group.js';
+import { serveCautions } from './groups/cautions.js';
 import { Groups } from './groups/groups.js';
 import { HostController } from './drain/host-control.js';
 import type { TrackedFile } from './cluster/host-file.js';
@@ -699,7 +700,7 @@ export class Daemon {
       guarantees: (snapshot) => this.#guarantees(snapshot),
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
-      cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
+      cautions: serveCautions(this.#channel, this.#groups),
       settings: (group) => this.#applier.settings(group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#peerInfo.get(monitor)?.runId ?? null)),
       namespace: kubernetes?.namespace,

@@ -59,7 +59,7 @@ export type Stage = (typeof STAGES)[number];
 
 const INSTALL_NODE_24 = ['npx', '--yes', '-p', 'node@24', 'node', '--version'] as const;
 const NODE_24 = ['npx', '--offline', '--yes', '-p', 'node@24', 'node'] as const;
-const FRESH_SEEDS = { cores: 2000, whole: 50 };
+const FRESH_SEEDS = { cores: 2000, whole: 50, pairs: 100 };
 
 const FOR_SERVERS = [setUp('test'), ['tools/test/probe-kernel.sh']] as const;
 const FOR_HOSTS = [setUp('hosts'), ['tools/test/probe-kernel.sh', 'hosts']] as const;
@@ -137,6 +137,13 @@ export const SUITES: readonly Suite[] = [
     work: { ...simulateFreshSeeds('--whole', FRESH_SEEDS.whole), isBackground: true },
   },
   {
+    name: 'pairs',
+    summary: `${FRESH_SEEDS.pairs} interrupted operations, each beside a second command, from a random seed`,
+    stage: 'all',
+    after: 'build',
+    work: { ...simulateFreshSeeds('--pairs', FRESH_SEEDS.pairs), isBackground: true },
+  },
+  {
     name: 'variants',
     summary: 'the long tests of the suite servers, and more clients, engines and host names',
     stage: 'all',
@@ -196,10 +203,14 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'guides',
-    summary: 'PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
+    summary: 'all guides in sequence, PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
     stage: 'all',
     ...WITH_HOSTS,
-    work: long('online', 'test/install/{postgres*,shared-volume,two-hosts,valkey}.long.ts', ...not(CONDA_FILES)),
+    work: long(
+      'online',
+      'test/install/{guides-in-sequence,postgres*,shared-volume,two-hosts,valkey}.long.ts',
+      ...not(CONDA_FILES),
+    ),
   },
   {
     name: 'packages',

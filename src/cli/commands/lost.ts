@@ -104,7 +104,7 @@ export async function discard(
 ): Promise<number> {
   if (options.dryRun === true) return previewDiscard(io, options, server);
   if (options.yes !== true) {
-    throw new AppError('E_USAGE', `writes that only ${server} holds would be destroyed`, {
+    throw new AppError('E_UNCONFIRMED', `writes that only ${server} holds would be destroyed`, {
       hint: `To confirm: ts lost discard ${server} --yes`,
     });
   }

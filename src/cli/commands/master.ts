@@ -200,7 +200,7 @@ async function forcePromotion(io: Io, address: string | undefined, options: Fail
   if (options.dryRun === true) return finish(false, preview.text);
   if (preview.kind === 'master-settled') return finish(true, preview.text);
   if (options.yes !== true) {
-    throw new AppError('E_USAGE', preview.text, { hint: 'To confirm, repeat the command with --yes.' });
+    throw new AppError('E_UNCONFIRMED', preview.text, { hint: 'To confirm, repeat the command with --yes.' });
   }
   if (options.json !== true) io.stdout.write(`${printable(preview.text)}\n`);
   const change = { body: { force: address }, read: doneDocumentSchema };

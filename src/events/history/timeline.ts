@@ -137,7 +137,7 @@ function causeOf(ended: EventDocument | undefined): string | undefined {
 }
 
 /** Matches requests that can change the master. */
-const MASTER_CHANGES = /failover|order$/i;
+const MASTER_CHANGES = /failover|order$|^a change of master$/i;
 const CLOCK_SKEW_MS = 1000;
 
 /** Whether the request was in progress when the master changed. A request's timestamp is that of its completion. */
@@ -145,7 +145,7 @@ export function isRequestFor(change: EventDocument, { event, at, data, reported_
   if (event !== 'request' || data['outcome'] !== 'done') return false;
   const request = String(data['request']);
   const isDrainOfFormer =
-    request.endsWith('/drain') && splitAddress(reported_by).host === splitAddress(String(change.data['former'])).host;
+    request === 'a drain' && splitAddress(reported_by).host === splitAddress(String(change.data['former'])).host;
   if (!MASTER_CHANGES.test(request) && !isDrainOfFormer) return false;
   const sinceChangeMs = Date.parse(at) - Date.parse(change.at);
   return sinceChangeMs >= -CLOCK_SKEW_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCK_SKEW_MS;

@@ -17,6 +17,7 @@ import type { Supervisor } from '../../api/supervisor.js';
 import { virtualAddressText, type GroupConfig } from '../../config/config.js';
 import { DEFAULT_BACKUP_SETTINGS } from '../../config/file/schema.js';
 import { minServers } from '../../config/min-servers.js';
+import type { MasterChange } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
 import { AppError } from '../../platform/errors.js';
 import { pollUntil, type Timers } from '../../platform/timers.js';
@@ -61,8 +62,16 @@ export async function switchoverLosses(
   change: PreviewedChange,
 ): Promise<readonly string[]> {
   const preview = supervisor.preview(group, change);
-  if (preview.kind !== 'switchover') return [];
-  const cautions = await supervisor.cautions(group, { from: preview.former, to: preview.master });
+  return preview.kind === 'switchover' ? lossesIn(supervisor, group, { from: preview.former, to: preview.master }) : [];
+}
+
+/** Without a former master, the result is what a restart of the server loses. */
+export async function lossesIn(
+  supervisor: Pick<Supervisor, 'cautions'>,
+  group: string,
+  change: MasterChange,
+): Promise<readonly string[]> {
+  const cautions = await supervisor.cautions(group, change);
   return cautions.flatMap(({ isLoss, text }) => (isLoss ? `${group}: ${text}` : []));
 }
 

@@ -66,6 +66,8 @@ export interface Group extends JobGroup {
   forecast(): Forecast | null;
   /** A dry run of a request. */
   preview(change: PreviewedChange): Preview;
+  /** Whether the engine ever has `cautions`. */
+  readonly hasCautions?: boolean;
   /** Absent for a watched group. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
   /** Absent for a watched group, and undefined if the engine cannot rotate a password. */
@@ -151,6 +153,10 @@ export class LedGroup implements Group {
 
   preview(change: PreviewedChange): Preview {
     return previewOf(this.#state, change);
+  }
+
+  get hasCautions(): boolean {
+    return this.#options.engine.cautions !== undefined;
   }
 
   async cautions(change: MasterChange): Promise<readonly Caution[]> {

@@ -64,6 +64,18 @@ export class Attempt {
       signal,
       isRepeated: record.claims > 1,
       say: (text) => void (text === '' || this.#report({ log: withLine(this.progress.log, record.step, text) })),
+      noteRequest: (group, request, startedAtMs) =>
+        services.supervisor.recordRequest({
+          port: 'HTTP',
+          by: null,
+          from: services.supervisor.monitor,
+          user: `operation ${record.id}`,
+          group,
+          request,
+          args: `(${record.title}, by ${record.owner})`,
+          outcome: 'done',
+          durationMs: Math.round(services.timers.nowMs() - startedAtMs),
+        }),
       setPercent: (percent) => this.#report({ percent }),
       amend: (changes) => void (this.args = { ...this.args, ...changes }),
       retry: (attempt, patienceMs) => this.#retry(attempt, patienceMs),

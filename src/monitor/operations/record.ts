@@ -33,15 +33,19 @@ const recordSchema = z.object({
   claims: z.int(),
   log: logSchema,
   /** Set by a cancellation at once, and by a failure when the step has ended. */
-  error: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string(), hint: z.string() })),
+  error: z.nullable(
+    z.object({ code: z.catch(z.enum(ERROR_CODES), 'E_INTERNAL'), message: z.string(), hint: z.string() }),
+  ),
   remains: z.nullable(z.string()),
 });
 export type OperationRecord = Readonly<z.output<typeof recordSchema>>;
 
 const MAX = { ended: 20, lines: 30, lineLength: 600, errorLength: 2000 };
 
+/** An invalid record does not affect the others. */
 export function decodeRecords(text: string): readonly OperationRecord[] {
-  return z.array(recordSchema).safeParse(parseJson(text)).data ?? [];
+  const { data: items = [] } = z.array(z.unknown()).safeParse(parseJson(text));
+  return items.flatMap((item) => recordSchema.safeParse(item).data ?? []);
 }
 
 /**

@@ -352,7 +352,7 @@ export const cancelBody = {
     /** Returns the operation as a cancellation would leave it, but changes nothing. */
     dry_run: flagField,
   }),
-  example: '{}',
+  example: '{"force": false}',
 };
 
 export const continueBody = {

@@ -18,6 +18,7 @@ import {
 } from '../../net/resp-codec/reply.js';
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { afterScan, createGroupScan } from '../../net/client-limits/group-scan.js';
+import { errorMessage } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { CrashPoint } from '../../api/supervisor.js';
@@ -246,7 +247,14 @@ export function createDownMastersScan({ supervisor }: Viewed, timers: Timers): C
 async function failover({ args, context }: Call): Promise<Reply> {
   const group = args[2] ?? '';
   if (context.supervisor.snapshot(group) === undefined) return NO_SUCH_MASTER;
-  const answer = await context.supervisor.request(group, { kind: 'failover', acceptLossBytes: 0 });
+  const change = { kind: 'failover', acceptLossBytes: 0 } as const;
+  // The protocol has no way to confirm a loss.
+  const refusal = await context.supervisor
+    .judgeSwitchover(group, change, { isForced: false, confirmation: false, isDryRun: false })
+    .then(() => null, errorMessage);
+  if (refusal !== null)
+    return error(`ERR ${refusal.replace(/\s+/g, ' ')} To confirm this, run: ts switchover --group ${group} --yes`);
+  const answer = await context.supervisor.request(group, change);
   const text = withGroup(answer.text, groupToName(group, context.supervisor.groupNames()));
   return failoverReply({ ...answer, text });
 }

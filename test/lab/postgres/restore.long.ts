@@ -72,8 +72,7 @@ describe('restores of PostgreSQL', () => {
     await lab.shows(master, /loads the data/, 60_000).finally(() => first.kill('SIGKILL'));
     await lab.crash(master);
     await lab.repair();
-    await lab.shows(master, /^no-master.*ts restore --resume/);
-    await succeedOn(lab.others(master)[0], 'restore', '--resume');
+    await succeedOn(lab.others(master)[0], 'operation', 'show', '--follow');
     expect(await rowsIn(lab)).to.equal('1');
   });
 

@@ -46,7 +46,7 @@ describe('ts release, for Redis', () => {
 
   it('shows what it would do, and does nothing without confirmation', async () => {
     const [preview, unconfirmed] = [await release(3, '--dry-run'), await release(3)];
-    expect([preview.code, unconfirmed.code]).to.deep.equal([0, 64]);
+    expect([preview.code, unconfirmed.code]).to.deep.equal([0, 1]);
     for (const text of [preview.stdout, unconfirmed.stderr])
       expect(text).to.include(`${site.server(2).id} stays master`);
     expect(await release(3, '--group', 'cache', '--yes')).to.include({ code: 64 });
@@ -57,7 +57,7 @@ describe('ts release, for Redis', () => {
     const failures = await failedWritesDuring(site.server(2), async () => {
       const { code, stdout, stderr } = await release(3, '--yes');
       expect(code, stdout + stderr).to.equal(0);
-      expect(stdout).to.match(/(is released\.\n.*){3}Quorate no longer manages telemetry\.\n$/);
+      expect(stdout).to.match(/(is released\.\n.*){3}Quorate no longer manages any group\.\n$/);
     });
     expect(failures).to.deep.equal([]);
     for (const n of HOSTS) expect(await settingsOf(n), `host ${n}`).to.deep.equal(OWN);

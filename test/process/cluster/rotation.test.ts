@@ -96,9 +96,11 @@ describe('ts rotate', () => {
   const CHOOSE = ['rotate', 'password', '--password-file', join(site.dir, 'chosen')];
 
   it('changes nothing in a dry run, without the role admin, or if there is nothing to finish', async () => {
-    expect(await order(2, ...CHOOSE, '--dry-run')).to.include(`would begin the rotation of the password of ${GROUP}`);
+    expect(await order(2, ...CHOOSE, '--dry-run')).to.include(
+      `ready to begin the rotation of the password of ${GROUP}`,
+    );
     expect((await ts(1, 'rotate', 'secret', '--key-file', keyFile('operate'))).stderr).to.include('E_UNAUTHORIZED');
-    expect(JSON.parse(await order(3, 'rotate', 'password', '--finish', '--json'))).to.include({ step: 'none' });
+    expect(JSON.parse(await order(3, 'rotate', 'password', '--finish', '--json'))).to.include({ operation: null });
     for (const n of HOSTS) expect(readdirSync(site.dataDir(n))).to.not.include('keyring.json');
   });
 
@@ -110,7 +112,6 @@ describe('ts rotate', () => {
       expect((await ts(1, 'rotate', 'password', '--finish')).stderr).to.include('[E_NOT_READY]');
       const other = await ts(3, 'rotate', 'password', '--password-file', fileOf(3, 'secret'));
       expect(other.stderr).to.include('[E_CONFLICT]');
-      await order(3, 'request', 'POST', '/api/v1/rotate', '--data', JSON.stringify({ group: GROUP, step: 'add' }));
       await interruptedAt(3, 'rotate', 'password');
       await restartHost(2, async () => {
         await waitFor('the refusal', async () => /m2 is unreachable/.test((await ts(3, 'rotate', 'password')).stderr));
@@ -140,7 +141,6 @@ describe('ts rotate', () => {
   it('resumes an interrupted rotation of the secret, across a restart, without a failed write', async () => {
     const failures = await writingTo(1, CHOSEN, async () => {
       await interruptedAt(3, 'rotate', 'secret');
-      await order(3, 'request', 'POST', '/api/v1/rotate', '--data', '{"step": "add"}');
       await interruptedAt(2, 'rotate', 'secret');
       await statusShows(/the rotation of the cluster secret is unfinished. To resume it, run: ts rotate secret/);
       await restartHost(3);
@@ -180,7 +180,9 @@ describe('ts rotate', () => {
   it('is audited, and writes the values to no log and no other state', async () => {
     // A running monitor may rename a temporary file between the listing and the reading.
     await Promise.all(HOSTS.map((n) => site.monitor(n).stop(5000)));
-    expect(site.log(3)).to.match(/"key":"admin".*"request":"POST \/api\/v1\/rotate".*finish.*"outcome":"done"/);
+    expect(site.log(3)).to.match(
+      /"key":"admin".*"request":"POST \/api\/v1\/operations\/submit".*rotate.*"outcome":"done"/,
+    );
     for (const n of HOSTS) {
       const others = readdirSync(site.dataDir(n), { withFileTypes: true })
         .filter((entry) => entry.isFile() && entry.name !== 'keyring.json')

@@ -66,7 +66,7 @@ describe('a group whose password no file has', () => {
   });
 
   it('is released with it, and has never shown it', async () => {
-    expect((await ts(1, 'remove', 'group', 'vault')).stdout).to.include('Quorate no longer manages vault');
+    expect((await ts(1, 'remove', 'group', 'vault', '--yes')).stdout).to.include('Quorate no longer manages vault');
     const { revision, configuration } = await site.configuration(1);
     const lure = { name: 'vault', watch_only: true, servers: [`${site.address(1)}:9999`] };
     const body = {

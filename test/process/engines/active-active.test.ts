@@ -83,11 +83,13 @@ describe('active-active web servers next to an application group', () => {
     expect((await run(stop)).said).to.include('jobs would fail over');
     await fleet.order(1, 'pause', '--for', '1h', '--reason', 'upgrade');
     expect((await run(stop, '--dry-run')).said).to.include('Nothing was changed');
-    const [, hosts = ''] = /--resume ([\d.,]+\d)/.exec((await run('false')).said) ?? [];
+    expect((await run('false')).said).to.include('repeat the command with --resume');
     expect(await probes('/readiness?group=ui')).to.deep.equal(['503', '503', '503']);
-    expect((await run(stop, '--resume', fleet.address(1))).code).to.equal(1);
-    expect((await run(stop, '--resume', hosts)).said).to.include('All 3 hosts are done');
-    const order = hosts.split(',');
+    expect((await run(stop)).said).to.include('E_NOT_OWNER');
+    const resumed = (await run(stop, '--resume')).said;
+    expect(resumed).to.include('All 3 hosts are done');
+    const order = [...resumed.matchAll(/^Stopping ([\d.]+):/gm)].map(([, host]) => host);
+    expect(order).to.have.members(fleet.addresses);
     expect(readFileSync(file, 'utf8').trim().split('\n')).to.deep.equal([
       ...order.map((host) => `stop ${host}`),
       ...order.toReversed().map((host) => `start ${host}`),
@@ -109,9 +111,9 @@ describe('active-active web servers next to an application group', () => {
     expect(failed.said)
       .to.match(/failed: it exited with 1[^]*is still drained/)
       .and.not.include('Host 2');
-    const [, left = '', stuck = ''] = /--resume (([\d.]+)[\d.,]*\d)/.exec(failed.said) ?? [];
+    const [, stuck = ''] = /([\d.]+) is still drained/.exec(failed.said) ?? [];
     expect((await fleet.ts(1, 'undrain', stuck)).said).to.include('E_NOT_OWNER');
-    expect((await fleet.ts(1, 'rolling', '--', 'true')).said).to.include(`--resume ${left}`);
-    expect(await fleet.order(1, 'rolling', '--resume', stuck, '--', 'true')).to.include(`${stuck} is back in service`);
+    expect((await fleet.ts(1, 'rolling', '--', 'true')).said).to.include('--resume');
+    expect(await fleet.order(1, 'rolling', '--resume', '--', 'true')).to.include(`${stuck} is back in service`);
   });
 });

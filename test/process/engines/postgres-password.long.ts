@@ -45,12 +45,16 @@ describe('the password file of a PostgreSQL group', () => {
   it('is rotated without a failed write, and every login works while that is interrupted', async () => {
     setPassword('second');
     await pair.expectNoFailedWrite(async () => {
-      await fleet.order(3, 'request', 'POST', '/api/v1/rotate', '--data', '{"group": "orders", "step": "add"}');
+      const interruptAt = async (n: number): Promise<void> => {
+        const obstacle = join(fleet.home(n), 'quorate', 'keyring.json.tmp');
+        mkdirSync(obstacle);
+        expect((await fleet.ts(1, 'rotate', 'password')).said).to.include('cannot write');
+        rmSync(obstacle, { recursive: true });
+      };
+      // Only the last host lacks the new password.
+      await interruptAt(3);
       // The role gets the new password, while the standby's host still prefers the old one.
-      const obstacle = join(fleet.home(2), 'quorate', 'keyring.json.tmp');
-      mkdirSync(obstacle);
-      expect((await fleet.ts(1, 'rotate', 'password')).said).to.include('cannot write');
-      rmSync(obstacle, { recursive: true });
+      await interruptAt(2);
       await awaitLogins(rotated());
       await reconnectAll();
       expect(await fleet.order(3, 'rotate', 'password')).to.include('All hosts use the new password.');

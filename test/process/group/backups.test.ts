@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { SubmissionDocument } from '../../../src/api/operation.js';
 import { Bed } from '../../kit/process/bed.js';
 import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -102,7 +103,7 @@ describe('the backups of a Redis group', () => {
     await set('old');
     await ts('backup');
     await set('new');
-    expect(await bed.ts(1, 'restore', 'latest')).to.include({ code: 64 });
+    expect(await bed.ts(1, 'restore', 'latest')).to.include({ code: 1 });
     expect(await ts('restore', 'latest', '--dry-run')).to.contain('The present data is saved');
     const before = await master();
     const saved = backupIn(await ts('restore', 'latest', '--yes'));
@@ -115,27 +116,26 @@ describe('the backups of a Redis group', () => {
     expect(await ts('lost', 'list')).to.contain('No diverged writes');
   });
 
-  it('stop writes and failovers during a restore, until it is aborted or resumed @long', async () => {
+  it('stop writes and failovers during a restore, which can be cancelled, and goes on without ts @long', async () => {
     await set('old');
     const { id } = backupIn(await ts('backup'));
-    const begin = async (): Promise<void> => {
+    /** Returns the ID of the operation, which then waits for the master to save its data. */
+    const begin = async (): Promise<string> => {
       await set('new');
-      const body = JSON.stringify({ server: bed.address(3), saved: bed.address(2), backup: id, step: 'saving' });
-      const headers = { 'content-type': 'application/json' };
-      await fetch(`http://${bed.address(1)}:8379/api/v1/groups/${GROUP}/restore/step`, {
-        method: 'POST',
-        headers,
-        body,
-      });
+      await bed.redis(await master(), 'CONFIG', 'SET', 'rdb-key-save-delay', '3000000');
+      const body = JSON.stringify({ kind: 'restore', backup: id, yes: true });
+      const submitted = await ts('request', 'POST', '/api/v1/operations/submit', '--data', body);
       await bed.waitForStatus(await master(), /down \(restore\)/, 1);
       expect(await bed.redis(await master(), 'SET', 'key', 'lost').catch(String)).to.contain('NOREPLICAS');
+      return String((JSON.parse(submitted) as SubmissionDocument).operation?.id);
     };
-    await begin();
+    const first = await begin();
     expect((await bed.ts(1, 'failover')).stderr).to.contain('a restore is in progress');
-    await ts('restore', '--abort');
+    expect(await ts('operation', 'cancel', first)).to.contain('no data was replaced');
     await bed.settle();
-    await begin();
-    await ts('restore', '--resume');
+    await expectEverywhere('new');
+    await ts('operation', 'show', await begin(), '--follow');
+    for (const n of [1, 2, 3]) await bed.redis(n, 'CONFIG', 'SET', 'rdb-key-save-delay', '0');
     await expectEverywhere('old');
   });
 

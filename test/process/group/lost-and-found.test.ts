@@ -148,7 +148,7 @@ describe('a returning master with writes that no other server has', () => {
 
     it('becomes a replica when the operator discards its writes, but only after a confirmation', async () => {
       const unconfirmed = await site.ts(1, 'lost', 'discard', site.address(1));
-      expect(unconfirmed).to.include({ code: 64 });
+      expect(unconfirmed).to.include({ code: 1 });
       expect(await site.status(1, 3)).to.equal('diverged writes not saved');
       await site.run(1, 'lost', 'discard', site.address(1), '--yes');
       await site.settle();

@@ -14,9 +14,7 @@ describe('pairs of operations', () => {
     expect(counted).to.deep.equal(COMMANDS.map(({ line, steps }) => `${line}: ${steps}`));
   });
 
-  // The stride is coprime to the number of cases, and to the number of interruptions.
-  for (let index = 0; index < bySuite({ short: 6, long: 60 }); index++) {
-    const seed = 61 + 173 * index;
+  for (let seed = 1; seed <= bySuite({ short: 6, long: 60 }); seed++) {
     it(`end, and leave a healthy cluster with one master and every write: seed ${seed}`, async () => {
       const { violation, interrupted, trace } = await (await pairs()).runPair(seed);
       expect(violation, trace.slice(-60).join('\n')).to.equal(null);

@@ -90,7 +90,7 @@ describe('the watchdog of a master, on two hosts and an arbiter,', () => {
     };
     watch();
     const refused = await site.refusedWritesDuring(site.server(1), async () => {
-      await site.run(2, 'remove', 'group', 'telemetry');
+      await site.run(2, 'remove', 'group', 'telemetry', '--yes');
       await clock.sleep(2 * LEASE_MS);
     });
     expect(refused).to.deep.equal([]);

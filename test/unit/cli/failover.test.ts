@@ -108,7 +108,7 @@ describe('ts switchover and ts failover', () => {
     bed.supervisor.preview = () => ({ kind: 'forcedPromotion', former: S(5), ...loss });
     const force = (...more: string[]) => run('failover', '10.0.0.6', '--force', ...more);
     const unconfirmed = await force();
-    expect(unconfirmed.exitCode).to.equal(64);
+    expect(unconfirmed.exitCode).to.equal(1);
     expect(unconfirmed.stderr).to.match(/data of unknown age[^]*--yes/);
     const dryRun: unknown = JSON.parse((await force('--dry-run', '--yes', '--json')).stdout);
     expect(dryRun).to.nested.include({ done: false, 'preview.data': 'unknown' });

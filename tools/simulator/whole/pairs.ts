@@ -78,10 +78,13 @@ const CASES = COMMANDS.flatMap((first) =>
 /** After this many seeds the cases repeat, each with the next interruption. */
 export const CASE_COUNT = CASES.length;
 
+/** A prime above the number of cases. It spreads a short range of seeds over all operations. */
+const STRIDE = 7919;
+
 /** The same seed gives the same result. An error that is no `Violation` is reported under the rule `recovery`. */
 export async function runPair(seed: number): Promise<PairResult> {
   const run = new PairRun(new SimulatedSite({ seed, hosts: SPARE }));
-  const [index, round] = [seed % CASE_COUNT, Math.floor(seed / CASE_COUNT)];
+  const [index, round] = [(seed * STRIDE) % CASE_COUNT, Math.floor(seed / CASE_COUNT)];
   const interruption = INTERRUPTIONS[(index + round) % INTERRUPTIONS.length] ?? INTERRUPTIONS[0];
   const violation = await run.perform(CASES[index], interruption).then(
     () => null,
@@ -172,6 +175,12 @@ class PairRun {
     clock.after(100, () => this.#keepWriting());
   }
 
+  /** Replication is asynchronous, so the loss of a master's host may lose what no replica has yet. */
+  #acceptLoss(): void {
+    this.#isLossy = true;
+    this.#keepOnly((mark, port) => this.#copiesOf(mark, port) > 1);
+  }
+
   #copiesOf(mark: Mark, port: number): number {
     return this.#serversOn(port).filter((server) => this.#site.cluster.servers.has(server, mark)).length;
   }
@@ -233,12 +242,12 @@ class PairRun {
         site.host(n).suspend();
         return lasting().then(() => site.host(n).resume());
       case 'the coordinator is cut off':
-        this.#isLossy = true;
-        this.#keepOnly((mark, port) => this.#copiesOf(mark, port) > 1);
+        this.#acceptLoss();
         network.cut(n);
         return lasting().then(() => network.heal());
       case 'all hosts are killed':
         terminal.abort();
+        this.#acceptLoss();
         site.killHosts(...all);
         return lasting().then(() => site.restartHosts(...all));
     }

@@ -79,7 +79,7 @@ async function reset(
 ): Promise<void> {
   const lines = previews.map(({ group, text }) => `${group}: ${text}`);
   if (dryRun !== true && yes !== true) {
-    throw new AppError('E_USAGE', 'a majority of the monitors is unreachable', {
+    throw new AppError('E_UNCONFIRMED', 'a majority of the monitors is unreachable', {
       hint: [...lines, 'To confirm, repeat the command with --yes.'].join('\n'),
     });
   }
@@ -131,7 +131,7 @@ async function resetHosts(
   if (gone.length === 0 || (dryRun === true && isAnnounced)) return;
   const plan = `these hosts would be removed from the cluster: ${gone.join(', ')}`;
   if (dryRun === true) return log(`${plan[0]?.toUpperCase()}${plan.slice(1)}`);
-  if (yes !== true) throw new AppError('E_USAGE', plan, { hint: 'To confirm, repeat the command with --yes.' });
+  if (yes !== true) throw new AppError('E_UNCONFIRMED', plan, { hint: 'To confirm, repeat the command with --yes.' });
   let text = has_quorum ? '' : await retry(io, RETRY_POLICY, () => requestHosts(client, 'reset'));
   for (const host of has_quorum ? gone : []) text = await requestHosts(client, 'remove', host);
   log(text);
@@ -166,7 +166,7 @@ async function removeGone(
   }
   if (options.yes !== true) {
     const names = affected.map(({ group }) => group).join(', ');
-    throw new AppError('E_USAGE', `these hosts would be removed from ${names}: ${gone}`, {
+    throw new AppError('E_UNCONFIRMED', `these hosts would be removed from ${names}: ${gone}`, {
       hint: [...effects, 'To confirm, repeat the command with --yes.'].join('\n'),
     });
   }

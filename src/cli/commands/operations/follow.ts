@@ -55,15 +55,17 @@ export async function runOperation(
     dry_run: dryRun,
     timeout: readTimeoutMs(timeout) / 1000,
   };
+  const asked = { wasShown: false };
   const { plan, warnings, operation } = await withConsent(io, options.yes, (yes) =>
     withMonitor(io, options, async (client) => {
+      asked.wasShown = typeof yes === 'string';
       const body = { ...common, ...(typeof request === 'function' ? await request(client) : request), yes };
       return client.change('POST', '/api/v1/operations/submit', { body, read: submissionDocumentSchema });
     }),
   );
   const output = new Output(io, options);
   const isNeedless = operation === null && !dryRun;
-  if (dryRun || isNeedless || warnings.length > 0 || operation?.state === 'scheduled')
+  if (dryRun || isNeedless || (warnings.length > 0 && !asked.wasShown) || operation?.state === 'scheduled')
     for (const line of [...warnings.map((warning) => `warning: ${warning}`), ...plan]) output.say(line);
   if (operation === null) return output.finish(dryRun ? 'Nothing was changed: this was a dry run.' : '', null);
   if (operation.state !== 'scheduled') return follow(output, operation, runCommand);

@@ -60,7 +60,7 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
       names.length === 0 ? [] : { isLoss, text: `${text}: ${namesText(names)}.` },
     );
   } catch (error) {
-    return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${errorMessage(error)}.` }];
+    return [{ isLoss: true, text: `Replication slots and settings could not be checked: ${errorMessage(error)}.` }];
   }
 }
 

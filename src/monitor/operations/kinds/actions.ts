@@ -37,8 +37,11 @@ export function isInService({ status }: ServerDocument): boolean {
 }
 
 /** Resolves with the description of the result, and rejects with the refusal. */
-export async function change({ supervisor }: Services, group: string, request: Change): Promise<string> {
-  return textOf(await supervisor.request(group, request));
+export async function change(context: Context, group: string, request: Change): Promise<string> {
+  const [startedAtMs, { master }] = [context.timers.nowMs(), context.snapshotOf(group)];
+  const text = textOf(await context.supervisor.request(group, request));
+  if (context.snapshotOf(group).master !== master) context.noteRequest(group, 'a change of master', startedAtMs);
+  return text;
 }
 
 /** Runs a job on this host. Only one that changes no server is interrupted. Rejects with E_ENGINE_OPERATION if it fails. */
@@ -62,6 +65,20 @@ export async function awaitLocalServer(context: Context, group: string, id: Serv
     if (!isInService(server)) return `${server.server} ${server.status.text}`;
     const isFresh = own.answeredAgoMs !== null && own.answeredAgoMs + PROBE_IN_FLIGHT_MS < timers.nowMs() - sinceMs;
     return isFresh && (own.role === 'master' || own.isLinked) ? null : `${server.server} has not reported yet`;
+  });
+}
+
+/** A status from before a restore or a restart does not count, if the master's data has had a new lineage since. */
+export function awaitReplicas(context: Context, group: string, replicas: readonly Place[]): Promise<void> {
+  const find = (id: ServerId | null) => (id === null ? [] : (serverIn(context, group, id) ?? []));
+  return context.waitFor(() => {
+    const ids =
+      replicas.length === 0 ? [] : [context.snapshotOf(group).master, ...replicas.map(({ server }) => server)];
+    const servers = ids.flatMap(find);
+    const late = servers.find((each) => !isInService(each) || each.position?.lineage !== servers[0]?.position?.lineage);
+    return late === undefined
+      ? null
+      : `${late.server} ${isInService(late) ? 'has not reported yet' : late.status.text}`;
   });
 }
 

@@ -166,7 +166,9 @@ async function drainHost(context: Context, { claim, parallel, spreads }: Manner)
     });
     finished += 1;
     const tookMs = Math.round(timers.nowMs() - startedAtMs);
-    if (text !== null) say(`[${finished}/${groups.length}] ${group} (${engine}): ${text} (${tookMs} ms)`);
+    if (text === null) return;
+    context.noteRequest(group, 'a drain', startedAtMs);
+    say(`[${finished}/${groups.length}] ${group} (${engine}): ${text} (${tookMs} ms)`);
   });
   await retry(() => requireState(host.check(), ({ is_safe }) => is_safe));
   if (spreads) say(countsText(placementOf(supervisor), new Map(), 'are'));

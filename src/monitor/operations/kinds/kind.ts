@@ -79,6 +79,8 @@ export interface StepContext<Args> extends Services {
   readonly signal: AbortSignal;
   /** Adds a line to the log. */
   readonly say: (text: string) => void;
+  /** Records in the group's history that the operation has made this request, so that `ts why` names it as the cause. */
+  readonly noteRequest: (group: string, request: 'a drain' | 'a change of master', startedAtMs: number) => void;
   readonly setPercent: (percent: number | null) => void;
   /** Changes the arguments of the later steps. It is stored when this step ends. */
   readonly amend: (changes: Partial<Args>) => void;

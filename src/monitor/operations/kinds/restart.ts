@@ -8,17 +8,16 @@ import { AppError } from '../../../platform/errors.js';
 import { serverSchema } from '../../../platform/values/schemas.js';
 import { previewText } from '../../../texts/forecast-text.js';
 import { answerOf, textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../cluster/consequences.js';
+import { lossesIn, switchoverLosses } from '../../cluster/consequences.js';
 import { BRIEF_MS, defineKind, UNCHANGED, type Step, type Work } from './kind.js';
 import { selectGroup, selectServer, type Services } from './parts.js';
 import {
   awaitLocalServer,
+  awaitReplicas,
   change,
-  isInService,
   placeOf,
   placeSchema,
   runJob,
-  serverIn,
   type Context,
   type Place,
 } from './actions.js';
@@ -81,7 +80,9 @@ export const RESTART = defineKind<Args>({
     const [[master = null], replicas] = [places(true), places(false)];
     for (const { monitor } of [...places(true), ...replicas]) await checkRestart(services, monitor, { group, force });
     const forecast = master === null || isInPlace ? null : forecastSwitchover(services, group);
-    const losses = forecast === null ? [] : await switchoverLosses(services.supervisor, group, PLANNED);
+    const inPlace =
+      master === null ? [] : await lossesIn(services.supervisor, group, { from: null, to: master.server });
+    const losses = forecast === null ? inPlace : await switchoverLosses(services.supervisor, group, PLANNED);
     const how =
       forecast === null
         ? 'in place, which stops writes.'
@@ -89,7 +90,9 @@ export const RESTART = defineKind<Args>({
     const lines = [
       ...replicas.map(({ server }) => `${server} will be restarted.`),
       ...(master === null ? [] : [`The master ${master.server} will be restarted ${how}`]),
-      ...(losses.length === 0 ? [] : ['To lose nothing, and stop writes for the restart instead, add --in-place.']),
+      ...(losses.length > inPlace.length
+        ? ['To keep the slots and the archive whole, and stop writes for the restart instead, add --in-place.']
+        : []),
     ];
     const args = {
       group,
@@ -176,13 +179,6 @@ function masterSteps({ group, replicas, canSwitch, force, waiting }: Args, maste
     await runJob(context, group, { kind: 'restart', force });
     await awaitLocalServer(context, group, master.server);
   };
-  const awaitReplicas = (context: Context) =>
-    context.waitFor(() => {
-      const late = replicas
-        .flatMap(({ server }) => serverIn(context, group, server) ?? [])
-        .find((each) => !isInService(each));
-      return late === undefined ? null : `${late.server} ${late.status.text}`;
-    });
   const common = { hosts: [master.monitor], leaves: STOPPED };
   const inPlace = { ...common, isSkipped: !isInPlace, undo: resume };
   return [
@@ -195,6 +191,11 @@ function masterSteps({ group, replicas, canSwitch, force, waiting }: Args, maste
     },
     { ...inPlace, title: `Restarting ${master.server}`, run: restart, patienceMs: PAUSE.forMs },
     { ...inPlace, ...resume },
-    { title: `Waiting for the replicas of ${group}`, hosts: { votersOf: group }, run: awaitReplicas, leaves: STOPPED },
+    {
+      title: `Waiting for the replicas of ${group}`,
+      hosts: { votersOf: group },
+      run: (context) => awaitReplicas(context, group, replicas),
+      leaves: STOPPED,
+    },
   ];
 }

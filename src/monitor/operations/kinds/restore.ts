@@ -2,7 +2,7 @@
 // register (ADR 0102).
 
 import * as z from 'zod/mini';
-import { hostOf, type Restore, type ServerId } from '../../../../sentinel/index.js';
+import { hostOf, type Restore } from '../../../../sentinel/index.js';
 import { catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
 import { requireQuorum, type GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
@@ -14,13 +14,13 @@ import { restoreIn } from '../../jobs/backup-policy.js';
 import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from './kind.js';
 import { required, selectGroup, selectServer, type Services } from './parts.js';
 import {
+  awaitReplicas,
   change,
   idOf,
   isInService,
   placeOf,
   placeSchema,
   runJob,
-  serverIn,
   type Context,
   type Place,
 } from './actions.js';
@@ -244,7 +244,7 @@ function laterSteps(args: Args): readonly Step<Args>[] {
       title: 'Copying the new data to the replicas',
       hosts,
       run: (context) =>
-        context.waitFor(() => missingCopy(context, args)).then(() => context.say(`${group} runs on the new data.`)),
+        awaitReplicas(context, group, copying).then(() => context.say(`${group} runs on the new data.`)),
       leaves: 'The master has the new data, and the replicas continue to copy it.',
     },
     {
@@ -306,13 +306,4 @@ async function promote(context: Context, { group, target: { server } }: Args): P
     context.documentOf(group).lease.remaining_ms === null ? `${server} is being unfenced` : null,
   );
   context.say(`${server} is the master, with the new data.`);
-}
-
-/** A status from before the restore does not count: the new data has a new lineage. */
-function missingCopy(context: Context, { group, copying }: Args): string | null {
-  const { master } = context.snapshotOf(group);
-  const find = (id: ServerId | null) => (id === null ? [] : (serverIn(context, group, id) ?? []));
-  const servers = copying.length === 0 ? [] : [master, ...copying.map(({ server }) => server)].flatMap(find);
-  const late = servers.find((each) => !isInService(each) || each.position?.lineage !== servers[0]?.position?.lineage);
-  return late === undefined ? null : `${late.server} ${isInService(late) ? 'has not reported yet' : late.status.text}`;
 }

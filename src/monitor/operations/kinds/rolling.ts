@@ -151,7 +151,7 @@ async function mayTakeOver({ hosts, remote }: Services, groups: readonly GroupDo
   );
   for (const [host, drain] of drains) {
     if (drain === null || drain.owner === owner) continue;
-    const hint = `If that maintenance is finished: ts undrain ${host} --force`;
+    const hint = `To continue a ts rolling that has stopped, add --resume. If that maintenance is finished: ts undrain ${host} --force`;
     throw new AppError('E_NOT_OWNER', `${host} is ${drainText(drain)}`, { hint });
   }
   return drains.some(([, drain]) => drain !== null);

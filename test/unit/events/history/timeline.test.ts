@@ -100,7 +100,7 @@ describe('the timeline', () => {
     const reported = (n: number, atMs: number, event: string, data: EventDocument['data'] = { server }) =>
       entry(n, atMs, { event, epoch: 0, text: event, data }).event;
     const drain = (n: number) =>
-      reported(n, 149_900, 'request', { request: 'POST /drain', outcome: 'done', duration_ms: 9 });
+      reported(n, 149_900, 'request', { request: 'a drain', outcome: 'done', duration_ms: 9 });
     const changed = { ...reported(6, 150_000, 'master-changed', { former: server }), version: 2 };
     const down = reported(6, 1000, 'server-down');
     for (const [title, events, details] of [

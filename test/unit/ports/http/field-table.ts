@@ -59,6 +59,8 @@ function describeType(schema: Schema, options: FieldTableOptions, isRoot = false
     case 'boolean':
       return { text: def.type };
     case 'enum':
+      // The error codes have a page of their own.
+      if ('E_INTERNAL' in def.entries) return { text: 'string' };
       return { text: alternatives(Object.values(def.entries).map((value) => `\`${value}\``)) };
     case 'literal':
       return { text: alternatives(def.values.map((value) => `\`${value}\``)) };
@@ -79,6 +81,8 @@ function describeType(schema: Schema, options: FieldTableOptions, isRoot = false
     case 'prefault':
       if (def.defaultValue === null) return wrap(def.innerType);
       return wrap(def.innerType, (text) => `${text}, default \`${JSON.stringify(def.defaultValue)}\``);
+    case 'union':
+      return { text: alternatives(def.options.map((option) => wrap(option).text)) };
     case 'readonly':
       return wrap(def.innerType);
     case 'lazy':

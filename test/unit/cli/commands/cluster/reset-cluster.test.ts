@@ -28,8 +28,8 @@ describe('ts reset-cluster', () => {
     bed.supervisor.answer = { isDone: true, text: '10.0.0.7 is removed' };
     const effect = 'With 2 voters the group tolerates no more failures than with 1: add an arbiter, or remove a voter.';
     expect(await reset()).to.include({
-      exitCode: 64,
-      stderr: `ts: these hosts would be removed from telemetry: 10.0.0.7 [E_USAGE]
+      exitCode: 1,
+      stderr: `ts: these hosts would be removed from telemetry: 10.0.0.7 [E_UNCONFIRMED]
 ${effect}
 To confirm, repeat the command with --yes.
 `,
