@@ -30,6 +30,7 @@ const CACHE_SERVER = `echo cache-secret > cache-password
 install -d -o redis -g redis /var/lib/redis/cache
 printf '%s\\n' 'port 6380' 'dir /var/lib/redis/cache' 'requirepass cache-secret' 'masterauth cache-secret' > /var/lib/redis/cache/redis.conf
 [ $(hostname) = ts01 ] || echo 'replicaof 10.0.0.5 6380' >> /var/lib/redis/cache/redis.conf
+echo 'include /etc/quorate/redis-managed.conf' >> /var/lib/redis/cache/redis.conf
 chown redis /var/lib/redis/cache/redis.conf
 systemd-run --unit cache -p User=redis -p Restart=always redis-server /var/lib/redis/cache/redis.conf`;
 

@@ -319,7 +319,7 @@ describe('three stock Debian hosts, installed as the guides say', () => {
     await site.settle();
     expect(await first.run('redis-cli --no-auth-warning -a cached -p 6380 SET key value')).to.equal('OK\n');
     expect(await first.run('nft list set inet quorate_watchdog armed')).to.include('6380');
-    await second.run('ts remove group cache');
+    await second.run('ts remove group cache --yes');
     await onAll('systemctl stop cache');
     expect(writes().filter(({ outcome }) => outcome !== 'acknowledged')).to.deep.equal([]);
   });

@@ -104,7 +104,7 @@ describe('Redis hosts that are known by name', () => {
     });
     const started = await Promise.all(servers);
     lab.untilRepaired(async () => {
-      await tsOn(master, 'remove', 'group', 'cache', '--force');
+      await tsOn(master, 'remove', 'group', 'cache', '--force', '--yes');
       for (const server of started) await server.stop(1000);
     });
     const add = () => lab.host(2).ask('resp', 'SENTINEL', 'MONITOR', 'cache', '10.77.0.1', '6380', '2');

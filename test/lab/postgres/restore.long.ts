@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, truncateSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { SubmissionDocument } from '../../../src/api/operation.js';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { succeedOn, tsCommand, tsOn } from '../../kit/lab/hosts/ts-command.js';
@@ -139,17 +140,18 @@ describe('restores of PostgreSQL', () => {
     expect(firstValue(await repository.restored(ROWS))).to.equal('1 3');
   });
 
-  it('leave no copy of the data if they are given up after the trial, also before a restart of the monitor', async () => {
+  it('leave no copy of the data if they are cancelled in the trial, also before a restart of the monitor', async () => {
     const [other] = lab.others(master);
     const [scratch, earlier] = [`${master.server.dataDir}.quorate/scratch`, `${other.server.dataDir}.quorate/scratch`];
     await other.monitor.stop(5000);
     mkdirSync(earlier, { recursive: true });
     await other.monitor.restart();
     await lab.settle();
-    const [program, ...args] = tsCommand(master, ['restore', backup, '--yes']);
-    const child = spawn(program, args, { stdio: 'ignore' });
-    await waitFor('a copy', () => existsSync(join(scratch, 'data'))).finally(() => child.kill('SIGKILL'));
-    await waitFor('a finished trial', () => existsSync(join(scratch, 'prepared.json')));
+    const body = JSON.stringify({ kind: 'restore', backup, yes: true });
+    const submitted = await succeedOn(master, 'request', 'POST', '/api/v1/operations/submit', '--data', body);
+    const { operation } = JSON.parse(submitted) as SubmissionDocument;
+    await waitFor('a copy', () => existsSync(join(scratch, 'data')));
+    expect(await succeedOn(master, 'operation', 'cancel', String(operation?.id))).to.contain('was cancelled');
     await waitFor('their removal', () => !existsSync(scratch) && !existsSync(earlier), 90_000);
   });
 

@@ -11,7 +11,7 @@ describe('the shared settings of PostgreSQL', () => {
   let master: PostgresLabHost;
   usePostgresLab({ postgres: { acknowledgements: 1 } }, (opened, found) => ([lab, master] = [opened, found]));
   const set = (key: string, value: string) => succeedOn(master, 'config', 'set', `postgres.${key}`, value);
-  const unset = (key: string) => succeedOn(master, 'config', 'unset', `postgres.${key}`);
+  const unset = (key: string) => succeedOn(master, 'config', 'unset', `postgres.${key}`, '--yes');
   const everywhere = (query: string, value: string) =>
     Promise.all(
       lab.hosts.map(({ server }) =>
@@ -57,7 +57,7 @@ describe('the shared settings of PostgreSQL', () => {
   it('stop a restart at the first server that cannot start, which returns with its former value', async () => {
     await set('parameters.shared_buffers', '7TB');
     const { code, stderr } = await tsOn(master, 'restart');
-    expect([code, stderr.match(/^Restarting/gm)?.length]).to.deep.equal([1, 1]);
+    expect([code, stderr.match(/^Step \d+ of \d+: Restarting/gm)?.length]).to.deep.equal([1, 1]);
     expect(stderr).to.match(/failed to start: FATAL/);
     expect(await lab.settle()).to.equal(master);
     await unset('parameters');

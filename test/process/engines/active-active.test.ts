@@ -57,7 +57,7 @@ describe('active-active web servers next to an application group', () => {
       said: `jobs is still active on this host.\n${address} is NOT safe to restart. Run ts drain ${address} first.\n`,
     });
     expect((await fleet.ts(other, 'drain', address)).said).to.match(
-      /\[3\/3\] jobs \(app\): draining[^]*is safe to restart/,
+      /\[3\/3\] jobs \(app\): \S+ is the master now[^]*is safe to restart/,
     );
     await fleet.order(other, 'drain', '--check', address);
     expect((await probes('/readiness?group=ui'))[host - 1]).to.equal('503');
