@@ -42,6 +42,9 @@ const PROGRESS_MS = 30_000;
 
 const SWITCHOVER = { kind: 'failover', acceptLossBytes: 0 } as const;
 
+/** Rejects to refuse a change. */
+type Judge = (group: string, change: PreviewedChange) => Promise<void>;
+
 export class HostController implements HostControl {
   readonly #options: HostControllerOptions;
   readonly #record: DrainRecord;
@@ -84,7 +87,12 @@ export class HostController implements HostControl {
   }
 
   /** Moves what this host leads in the group to other hosts; null if there is nothing. `wanted` is the new order. */
-  async drain(name: string, claim: DrainClaim, wanted: readonly ServerId[] | null): Promise<Answer | null> {
+  async drain(
+    name: string,
+    claim: DrainClaim,
+    wanted: readonly ServerId[] | null,
+    judge: Judge,
+  ): Promise<Answer | null> {
     this.#record.requireOwner(claim);
     const config = this.#options.config().groups.find((each) => each.name === name);
     const { needs_drain = false, blocker = null } = config === undefined ? {} : this.#evaluate(config);
@@ -95,15 +103,18 @@ export class HostController implements HostControl {
     const snapshot = config?.rejoin === 'manual' ? group?.snapshot() : undefined;
     const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
-      const change: Change = wanted === null ? SWITCHOVER : { kind: 'order', order: wanted };
-      return needs_drain ? this.#options.submitToCore(name, change) : null;
+      if (!needs_drain) return null;
+      const change: PreviewedChange = wanted === null ? SWITCHOVER : { kind: 'order', order: wanted };
+      await judge(name, change);
+      return this.#options.submitToCore(name, change);
     }
+    await judge(name, { kind: 'order', order });
     await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
     return this.#options.submitToCore(name, { kind: 'order', order });
   }
 
   /** Null if there is nothing to undo. */
-  async undrain(name: string, claim: DrainClaim): Promise<Answer | null> {
+  async undrain(name: string, claim: DrainClaim, judge: Judge): Promise<Answer | null> {
     this.#record.requireOwner(claim);
     const reorder = this.#record.reorderOf(name);
     if (reorder === null) return this.#steerLocal(name, 'undrain');
@@ -111,7 +122,9 @@ export class HostController implements HostControl {
     if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
     // Preserve an order that an operator set during the drain.
     if (order.join() !== reorder.during.join()) return null;
-    return this.#options.submitToCore(name, { kind: 'order', order: reorder.before });
+    const change = { kind: 'order', order: reorder.before } as const;
+    await judge(name, change);
+    return this.#options.submitToCore(name, change);
   }
 
   /** Asks a watched cluster to spread its leaders across its nodes. */

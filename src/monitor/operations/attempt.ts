@@ -1,10 +1,12 @@
 // One attempt of this monitor at a step, or at its undo: gives the step its context, and collects what it reports.
 
+import type { PreviewedChange } from '../../../sentinel/index.js';
 import { AppError, errorMessage, type ErrorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
+import { switchoverLosses } from '../cluster/consequences.js';
 import type { StepContext, Work } from './kinds/kind.js';
-import { withLine, type OperationRecord } from './record.js';
+import { lossKey, withLine, type OperationRecord } from './record.js';
 import type { Services } from './kinds/parts.js';
 
 export interface AttemptOptions {
@@ -76,6 +78,7 @@ export class Attempt {
           outcome: 'done',
           durationMs: Math.round(services.timers.nowMs() - startedAtMs),
         }),
+      judge: (group, change) => this.#judge(group, change),
       setPercent: (percent) => this.#report({ percent }),
       amend: (changes) => void (this.args = { ...this.args, ...changes }),
       retry: (attempt, patienceMs) => this.#retry(attempt, patienceMs),
@@ -114,6 +117,18 @@ export class Attempt {
       }
       await pause(timers, delayMs);
     }
+  }
+
+  /** An undo must not wait for a confirmation, which nobody could give. */
+  async #judge(group: string, change: PreviewedChange): Promise<void> {
+    const { services, record } = this.#options;
+    const { state, confirmed } = record;
+    if (confirmed === true || state === 'undoing') return;
+    const losses = await switchoverLosses(services.supervisor, group, change);
+    const unconfirmed = losses.filter((loss) => !confirmed.includes(lossKey(loss)));
+    if (unconfirmed.length === 0) return;
+    const hint = `${group} was not switched over. To confirm this, repeat the command with --yes.`;
+    throw new AppError('E_UNCONFIRMED', unconfirmed.join('\n'), { hint });
   }
 
   #requireWanted(): void {

@@ -20,7 +20,7 @@ import { requireConsent } from '../cluster/consequences.js';
 import { UNCHANGED, type Plan } from './kinds/kind.js';
 import { KINDS } from './kinds/index.js';
 import { Ledger, type LedgerOptions } from './ledger.js';
-import { abandoned, advanced, errorOf, failed, holderAmong, stopped, workOf } from './record.js';
+import { abandoned, advanced, errorOf, failed, holderAmong, lossKey, stopped, workOf } from './record.js';
 import type { OperationRecord, Situation } from './record.js';
 import { absenceText, Runner, type RunnerOptions } from './runner.js';
 
@@ -95,7 +95,8 @@ export class Operations implements OperationControl {
     if (typeof plan === 'string') return { plan: [plan], warnings: [], groups: [], operation: null };
     const { lines, risks = [], losses = [], group, groups = group === undefined ? [] : [group] } = plan;
     const warnings = requireConsent({ risks, losses }, consent, lines);
-    const record = consent.isDryRun ? null : await this.#insert(request, by, plan);
+    const confirmed = (consent.confirmation === true && isAdmin(consent)) || losses.map(lossKey);
+    const record = consent.isDryRun ? null : await this.#insert(request, { owner: by, confirmed }, plan);
     return { plan: lines, warnings, groups, operation: record && this.#describe(record) };
   }
 
@@ -134,7 +135,7 @@ export class Operations implements OperationControl {
 
   async #insert(
     request: Pick<OperationRequest, 'at' | 'timeout'> & { kind: string },
-    owner: string,
+    { owner, confirmed }: Pick<OperationRecord, 'owner' | 'confirmed'>,
     plan: Plan<object>,
   ) {
     const { self, nowUnixMs, log } = this.#options;
@@ -150,6 +151,7 @@ export class Operations implements OperationControl {
         id: (this.#ledger.records().at(-1)?.id ?? 0) + 1,
         group: plan.group ?? null,
         args: { ...plan.args },
+        confirmed,
         timeoutMs: 1000 * timeout,
         scheduledUnixMs: at,
         endedUnixMs: null,
@@ -183,7 +185,7 @@ export class Operations implements OperationControl {
       if (group !== undefined) {
         const plan = { title: `end the abandoned restore of ${group}`, group, args: { group }, lines: [] };
         // The next sweep tries again.
-        this.#insert({ kind: 'end-restore' }, 'quorated', plan).catch(() => undefined);
+        this.#insert({ kind: 'end-restore' }, { owner: 'quorated', confirmed: [] }, plan).catch(() => undefined);
       }
       this.#planSweep(orphans);
     });
@@ -231,6 +233,15 @@ export class Operations implements OperationControl {
       error: error && { ...error, message: scoped(error.message), hint: scoped(error.hint) },
       remains: remains && scoped(remains),
     };
+  }
+}
+
+function isAdmin({ requireAdmin }: Consent): boolean {
+  try {
+    requireAdmin?.();
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -2,6 +2,7 @@
 
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
+import { questionDigest } from '../../api/consent.js';
 import { hasEnded, lowered, OPERATION_STATES } from '../../api/operation.js';
 import { MAX_OPERATIONS_LENGTH } from '../../config/cluster/register.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
@@ -19,6 +20,8 @@ const recordSchema = z.object({
   owner: z.string(),
   /** Empty once it has ended, except for a kind that can be resumed. */
   args: z.looseObject({}),
+  /** The `lossKey` of each loss that the operator has confirmed; true if an administrator has confirmed any beforehand. */
+  confirmed: z.union([z.literal(true), z.readonly(z.array(z.string()))]),
   timeoutMs: z.number(),
   submittedUnixMs: z.number(),
   scheduledUnixMs: z.nullable(z.number()),
@@ -62,6 +65,11 @@ export function encodeRecords(records: readonly OperationRecord[]): string {
     const text = JSON.stringify(kept.map((each) => ({ ...each, log: lines === 0 ? [] : each.log.slice(-lines) })));
     if (text.length <= MAX_OPERATIONS_LENGTH) return text;
   }
+}
+
+/** Short, because an operation on a thousand groups may have a loss in each. */
+export function lossKey(loss: string): string {
+  return questionDigest(loss).slice(0, 8);
 }
 
 export function withLine(log: OperationRecord['log'], step: number, text: string): OperationRecord['log'] {
@@ -143,5 +151,5 @@ function assigned(record: OperationRecord, situation: Situation): OperationRecor
 
 function ended(record: OperationRecord, state: OperationRecord['state'], { nowUnixMs }: Situation): OperationRecord {
   const isResumable = record.kind === 'rolling' && state !== 'done';
-  return { ...record, state, endedUnixMs: nowUnixMs, args: isResumable ? record.args : {} };
+  return { ...record, state, endedUnixMs: nowUnixMs, confirmed: [], args: isResumable ? record.args : {} };
 }

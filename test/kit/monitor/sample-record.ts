@@ -12,6 +12,7 @@ export function sampleRecord(changes: Partial<OperationRecord> = {}): OperationR
     group: null,
     owner: 'anna on 10.0.0.9',
     args: { monitor: M(5) },
+    confirmed: [],
     timeoutMs: 600_000,
     submittedUnixMs: NOW_UNIX_MS,
     scheduledUnixMs: null,

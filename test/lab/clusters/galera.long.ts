@@ -158,7 +158,9 @@ describe('a real Galera cluster with logins and TLS', function () {
     await shows(3, /^no-writes[^]*\.7 active - - non-primary[^]*Do not bootstrap yet: \.5:3306 cannot be queried/);
     expect([await readiness(1), await readiness(3)]).to.deep.equal(['200', '503']);
     expect((await drain(1)).said).to.include('may be in another component');
-    expect((await drain(3)).said).to.include('no primary component is visible');
+    expect((await fleet.ts(3, 'drain', '--check', fleet.address(3))).said).to.include(
+      'no primary component is visible',
+    );
     for (const n of HOSTS) expect(await desync(n)).to.equal('0');
     fleet.network?.cut([]);
     await settle();

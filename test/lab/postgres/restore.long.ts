@@ -81,7 +81,7 @@ describe('restores of PostgreSQL', () => {
     await addRow(master, 1);
     await lab.awaitSameRows(master);
     await lab.crash(lab.others(master)[0]);
-    expect(await succeedOn(master, 'restore', backup, '--yes')).to.contain('still has the former data');
+    expect(await succeedOn(master, 'restore', backup, '--yes')).to.contain('may still have the former data');
     await lab.repair();
     expect(await rowsIn(lab)).to.equal(null);
   });

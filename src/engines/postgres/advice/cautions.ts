@@ -48,7 +48,11 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
       (restart === null || isRetained(segmentName(0, offsetOf(restart), old.segmentBytes)));
     const uncopied = old.slots.filter((slot) => !isCopied(slot)).map(({ name }) => name);
     const found = [
-      [uncopied, `${to} has no usable copy of these replication slots, so their consumers could miss changes`, true],
+      [
+        uncopied,
+        'The new master has no usable copy of these replication slots, so their consumers could miss changes',
+        true,
+      ],
       [
         old.unarchived.filter((segment) => !isRetained(segment)),
         `${to} lacks WAL that is not archived yet, which would leave a gap from`,

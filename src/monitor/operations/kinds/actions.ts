@@ -1,7 +1,7 @@
 // What the steps of several kinds of operations have in common.
 
 import * as z from 'zod/mini';
-import { serverId, type Change, type ServerId } from '../../../../sentinel/index.js';
+import { serverId, type Change, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
 import type { JobDocument, JobRequest } from '../../../api/job.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
@@ -44,10 +44,32 @@ export async function change(context: Context, group: string, request: Change): 
   return text;
 }
 
+/** Like `change`, for one that may move the master. What a switchover loses may have changed since the plan. */
+export async function switchOver(context: Context, group: string, request: PreviewedChange): Promise<string> {
+  await context.judge(group, request);
+  return change(context, group, request);
+}
+
+interface JobOptions {
+  /** How long the job may be refused for a transient reason. */
+  readonly patienceMs?: number;
+  /** The job is refused if this server is the master. */
+  readonly unlessMaster?: ServerId;
+}
+
 /** Runs a job on this host. Only one that changes no server is interrupted. Rejects with E_ENGINE_OPERATION if it fails. */
-export async function runJob(context: Context, group: string, request: JobRequest): Promise<JobDocument> {
-  const { jobs, retry, say, setPercent, signal } = context;
-  const started = await retry(() => jobs.start(group, request), BRIEF_MS);
+export async function runJob(
+  context: Context,
+  group: string,
+  request: JobRequest,
+  { patienceMs = BRIEF_MS, unlessMaster }: JobOptions = {},
+): Promise<JobDocument> {
+  const { jobs, retry, say, setPercent, signal, snapshotOf } = context;
+  const started = await retry(() => {
+    if (snapshotOf(group).master === unlessMaster)
+      throw new AppError('E_IS_MASTER', `${unlessMaster} has become the master`);
+    return jobs.start(group, request);
+  }, patienceMs);
   const isHarmless = request.kind === 'prepare' || request.kind === 'save';
   const job = await jobs.finish(started, { onPercent: setPercent, ...(isHarmless && { signal }) });
   say(job.text);

@@ -157,12 +157,12 @@ async function drainHost(context: Context, { claim, parallel, spreads }: Manner)
     const attempt = async (): Promise<string | null> => {
       const to = targets.shift();
       const order = to === undefined ? null : orderWithMaster(supervisor, context.snapshotOf(group), to);
-      const answer = await host.drain(group, claim, order);
+      const answer = await host.drain(group, claim, order, context.judge);
       return answer && textOf(answer);
     };
     const text = await retry(attempt, PATIENCE_MS.group).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
-      throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { cause });
+      throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { cause, hint: cause.hint });
     });
     finished += 1;
     const tookMs = Math.round(timers.nowMs() - startedAtMs);
@@ -190,17 +190,18 @@ async function undrainHost(context: Context, manner: Manner): Promise<void> {
 
 /** Reverts each group, but leaves the mark. Rejects with E_ENGINE_OPERATION if a group refuses. */
 export async function undrainGroups(
-  { host, supervisor, retry, say }: Context,
+  { host, supervisor, retry, say, judge }: Context,
   { claim, parallel }: Manner,
 ): Promise<void> {
   const failures: string[] = [];
   await mapInParallel(supervisor.groupNames(), parallel, async (group) => {
     const attempt = async (): Promise<void> => {
-      const answer = await host.undrain(group, claim);
+      const answer = await host.undrain(group, claim, judge);
       if (answer !== null) say(`${group}: ${textOf(answer)}`);
     };
     await retry(attempt, PATIENCE_MS.group).catch((error: unknown) => {
-      if (!(error instanceof AppError) || error.code === 'E_NOT_OWNER' || error.code === 'E_CANCELLED') throw error;
+      if (!(error instanceof AppError) || ['E_NOT_OWNER', 'E_CANCELLED', 'E_UNCONFIRMED'].includes(error.code))
+        throw error;
       failures.push(error.message);
     });
   });

@@ -1,7 +1,7 @@
 // What defines a kind of operation: how a request becomes a plan, and the steps that follow from the plan's arguments.
 
 import type * as z from 'zod/mini';
-import type { MonitorId } from '../../../../sentinel/index.js';
+import type { MonitorId, PreviewedChange } from '../../../../sentinel/index.js';
 import type { OperationCommand, OperationRequest } from '../../../api/operation.js';
 import type { Role } from '../../../config/cluster/access.js';
 import type { AppError } from '../../../platform/errors.js';
@@ -81,6 +81,8 @@ export interface StepContext<Args> extends Services {
   readonly say: (text: string) => void;
   /** Records in the group's history that the operation has made this request, so that `ts why` names it as the cause. */
   readonly noteRequest: (group: string, request: 'a drain' | 'a change of master', startedAtMs: number) => void;
+  /** Rejects with E_UNCONFIRMED if the change is a switchover that would lose more than the operator has confirmed. */
+  readonly judge: (group: string, change: PreviewedChange) => Promise<void>;
   readonly setPercent: (percent: number | null) => void;
   /** Changes the arguments of the later steps. It is stored when this step ends. */
   readonly amend: (changes: Partial<Args>) => void;

@@ -10,7 +10,7 @@ import { AppError } from '../../../platform/errors.js';
 import { abridged } from '../../../texts/maintenance-text.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
 import { textOf } from '../../../texts/refusals.js';
-import { defineKind, type KindDefinition, type Plan, type Submitted } from './kind.js';
+import { defineKind, UNCHANGED, type KindDefinition, type Plan, type Submitted } from './kind.js';
 import { required, selectGroup, type Services } from './parts.js';
 import { change, idOf, monitorsSchema, type Context } from './actions.js';
 import { changeWatched, checkWatchedDeparture, serversOn, type WatchedChange } from './watched-members.js';
@@ -83,7 +83,21 @@ export const REPLACE_HOST = defineKind<Args>({
     const [leaving, added] = [required(request.host, 'host'), required(request.new_host, 'new_host')];
     if (parseAddress(leaving).host === parseAddress(added).host)
       throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
-    return planOf(services, request, `replace host ${leaving} with ${added}`, { added, isArbiter: false, leaving });
+    const plan = planOf(services, request, `replace host ${leaving} with ${added}`, {
+      added,
+      isArbiter: false,
+      leaving,
+    });
+    // Where the new host is a member already, the replacement is only a removal.
+    const [old, next] = [parseAddress(leaving).host, parseAddress(added).host];
+    const shrinking = groupsOf(services, plan.args.group).filter(
+      (group) => isMember(group, old) && isMember(group, next),
+    );
+    const risks = shrinking.flatMap(({ group }) => services.supervisor.cluster.departureRisks(group, old));
+    if (risks.length === 0) return plan;
+    throw new AppError('E_UNSAFE', [`${next} is a member already`, ...risks].join('\n'), {
+      hint: `${UNCHANGED} To remove the host without a replacement: ts remove host ${old} --force`,
+    });
   },
 });
 

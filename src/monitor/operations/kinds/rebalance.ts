@@ -11,7 +11,7 @@ import { switchoverLosses } from '../../cluster/consequences.js';
 import { countsText, planRebalance } from '../../drain/spread-plan.js';
 import { BRIEF_MS, defineKind, type Step } from './kind.js';
 import { selectGroup } from './parts.js';
-import { change, type Context } from './actions.js';
+import { switchOver, type Context } from './actions.js';
 import { orderWith } from './switchover.js';
 
 export const DEFAULT_PARALLEL = 16;
@@ -93,5 +93,5 @@ async function spreadMasters(context: Context, parallel: number): Promise<void> 
 function moveMaster(context: Context, group: string, to: ServerId): Promise<string> {
   const order = orderWithMaster(context.supervisor, context.snapshotOf(group), to);
   if (order === null) throw new AppError('E_NOT_ELIGIBLE', `${to} is not a candidate now`);
-  return change(context, group, { kind: 'order', order });
+  return switchOver(context, group, { kind: 'order', order });
 }

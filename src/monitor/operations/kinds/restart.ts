@@ -153,7 +153,12 @@ function replicaStep({ group, force, waiting }: Args, { server, monitor }: Place
     title: `Restarting ${server}`,
     hosts: [monitor],
     async run(context) {
-      const { awaits_master: isWaiting } = await runJob(context, group, { kind: 'restart', force });
+      const { awaits_master: isWaiting } = await runJob(
+        context,
+        group,
+        { kind: 'restart', force },
+        { unlessMaster: server },
+      );
       context.amend({ waiting: [...waiting.filter((each) => each !== server), ...(isWaiting ? [server] : [])] });
       await awaitLocalServer(context, group, server);
     },

@@ -45,6 +45,8 @@ type Args = z.output<typeof argsSchema>;
 
 /** How long writes stay stopped for a host that does not respond. */
 const STOPPED_MS = 60_000;
+/** How long a replica's monitor may take to learn of the new master. The group cannot fail over meanwhile. */
+const NEWS_MS = 5000;
 
 export const RESTORE = defineKind<Args>({
   role: 'admin',
@@ -223,11 +225,11 @@ function laterSteps(args: Args): readonly Step<Args>[] {
     hosts: [replica.monitor],
     patienceMs: 0,
     async run(context) {
-      await runJob(context, group, { kind: 'reinit', force: true });
+      await runJob(context, group, { kind: 'reinit', force: true }, { patienceMs: NEWS_MS });
       context.amend({ copying: [...copying, replica] });
     },
     warning: ({ message }) =>
-      `${replica.server} still has the former data (${message.replace(/\s+/g, ' ')}). If it does not rejoin by itself: ts reinit ${replica.server}`,
+      `${replica.server} was not rebuilt, and may still have the former data (${message.replace(/\s+/g, ' ')}). If it does not rejoin by itself: ts reinit ${replica.server}`,
     undo: endingOf(args),
     leaves,
   });
@@ -243,9 +245,8 @@ function laterSteps(args: Args): readonly Step<Args>[] {
     {
       title: 'Copying the new data to the replicas',
       hosts,
-      run: (context) =>
-        awaitReplicas(context, group, copying).then(() => context.say(`${group} runs on the new data.`)),
-      leaves: 'The master has the new data, and the replicas continue to copy it.',
+      run: (context) => awaitCopies(context, args),
+      leaves: 'The restore has ended, and the replicas continue to copy the data of the master.',
     },
     {
       title: `Switching over to ${saved.server}`,
@@ -306,4 +307,19 @@ async function promote(context: Context, { group, target: { server } }: Args): P
     context.documentOf(group).lease.remaining_ms === null ? `${server} is being unfenced` : null,
   );
   context.say(`${server} is the master, with the new data.`);
+}
+
+/** A successor may be a replica that had not copied the new data yet. */
+async function awaitCopies(context: Context, { group, target, copying }: Args): Promise<void> {
+  await awaitReplicas(context, group, copying);
+  await context.waitFor(() => (context.documentOf(group).state === 'no-master' ? `${group} has no master` : null));
+  const { master } = context.snapshotOf(group);
+  if (master === target.server) return context.say(`${group} runs on the new data.`);
+  throw new AppError(
+    'E_ROLLED_BACK',
+    `${master} has replaced ${target.server} as master before the restore was complete`,
+    {
+      hint: 'It may have the former data or the new. Check the data, and repeat the command if necessary.',
+    },
+  );
 }

@@ -1,16 +1,17 @@
 // A switchover at a given time, and the return of a failed master in a group with `rejoin: manual`.
 
 import * as z from 'zod/mini';
-import type { PreviewedChange, ServerId } from '../../../../sentinel/index.js';
+import { hostOf, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
+import { isOn } from '../../../api/member-changes.js';
 import { AppError } from '../../../platform/errors.js';
 import { serverSchema } from '../../../platform/values/schemas.js';
 import { zonedTime } from '../../../platform/values/times.js';
 import { previewText } from '../../../texts/forecast-text.js';
 import { answerOf, textOf } from '../../../texts/refusals.js';
-import { switchoverLosses } from '../../cluster/consequences.js';
+import { lossesIn, switchoverLosses } from '../../cluster/consequences.js';
 import { BRIEF_MS, defineKind, UNCHANGED } from './kind.js';
 import { required, selectGroup, selectServer, type Services } from './parts.js';
-import { change, idOf, serverIn, type Context } from './actions.js';
+import { idOf, serverIn, switchOver, type Context } from './actions.js';
 
 export const PLANNED = { kind: 'failover', acceptLossBytes: 0, isPlanned: true } as const;
 
@@ -19,7 +20,7 @@ export function switchAway(context: Context, group: string, from: ServerId): Pro
   return context.retry(async () => {
     const { master, phase } = context.snapshotOf(group);
     if (phase !== 'stable') throw new AppError('E_BUSY', 'a change of master is in progress');
-    if (master === from) context.say(await change(context, group, PLANNED));
+    if (master === from) context.say(await switchOver(context, group, PLANNED));
   }, BRIEF_MS);
 }
 
@@ -42,9 +43,7 @@ export const SWITCHOVER = defineKind({
     group: z.string(),
     /** Null for the best replica. */
     to: z.nullable(serverSchema),
-    /** The losses that the operator has confirmed. */
-    confirmed: z.readonly(z.array(z.string())),
-    /** The master when the operation began. */
+    /** The master when the operation was submitted. */
     from: z.nullable(serverSchema),
   }),
   async plan({ group: name, host, at }, services) {
@@ -57,20 +56,27 @@ export const SWITCHOVER = defineKind({
     const lines = [
       `At ${zonedTime(at ?? 0)}, if nothing changes: ${forecastOf(services, group, request, losses.length === 0)}`,
     ];
-    const args = { group, to, confirmed: losses, from: null };
+    const args = { group, to, from: services.snapshotOf(group).master };
     return { title: `switch ${group} over${to === null ? '' : ` to ${to}`}`, group, args, lines, losses };
   },
-  steps: ({ group, to, confirmed, from }) => [
+  steps: ({ group, to, from }) => [
     {
       title: `Checking ${group}`,
       hosts: { votersOf: group },
       async run(context) {
-        const request = to === null ? PLANNED : orderWith(context, group, to);
-        await context.retry(() => forecastOf(context, group, request), BRIEF_MS);
-        const losses = await switchoverLosses(context.supervisor, group, request);
-        const unconfirmed = losses.filter((loss) => !confirmed.includes(loss));
-        if (unconfirmed.length > 0) throw new AppError('E_UNCONFIRMED', unconfirmed.join('\n'));
-        context.amend({ from: context.snapshotOf(group).master });
+        const { notes, master } = context.documentOf(group);
+        // Nobody watches this switchover, so it yields to what an operator has said since.
+        const obstacle = notes.find(
+          ({ kind, monitor }) =>
+            kind === 'paused' || (kind === 'host-drained' && to !== null && isOn(hostOf(to), String(monitor))),
+        );
+        if (obstacle !== undefined) throw new AppError('E_CONFLICT', obstacle.text);
+        if (to === null && context.snapshotOf(group).master !== from)
+          return context.say(`${master} has replaced ${from} already.`);
+        await context.retry(
+          () => forecastOf(context, group, to === null ? PLANNED : orderWith(context, group, to)),
+          BRIEF_MS,
+        );
       },
       leaves: UNCHANGED,
     },
@@ -79,7 +85,7 @@ export const SWITCHOVER = defineKind({
       hosts: { votersOf: group },
       async run(context) {
         if (to !== null)
-          context.say(await context.retry(() => change(context, group, orderWith(context, group, to)), BRIEF_MS));
+          context.say(await context.retry(() => switchOver(context, group, orderWith(context, group, to)), BRIEF_MS));
         else if (from !== null) await switchAway(context, group, from);
       },
       leaves: 'The master may have moved: see ts show server.',
@@ -108,14 +114,18 @@ export const REJOIN = defineKind({
         ? forecastOf(services, group, FAILOVER)
         : `${failed.server} will become a replica, catch up, and take over from ${master}.`;
     const args = { group, failed: idOf(failed), order };
-    return { title: `rejoin ${failed.server}`, group, args, lines: [line] };
+    // What depends on the failed server is judged once that server has caught up.
+    const present = services.snapshotOf(group).master;
+    const losses =
+      order === null || present === null ? [] : await lossesIn(services.supervisor, group, { from: null, to: present });
+    return { title: `rejoin ${failed.server}`, group, args, lines: [line], losses };
   },
   steps({ group, failed, order }) {
     const hosts = { votersOf: group };
     const ask = (request: (context: Context) => PreviewedChange | null) => (context: Context) =>
       context.retry(async () => {
         const wanted = request(context);
-        if (wanted !== null) context.say(await change(context, group, wanted));
+        if (wanted !== null) context.say(await switchOver(context, group, wanted));
       }, BRIEF_MS);
     if (order === null) {
       const run = ask(({ documentOf }) => (documentOf(group).state === 'no-master' ? FAILOVER : null));

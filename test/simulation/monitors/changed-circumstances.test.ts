@@ -1,0 +1,87 @@
+import { expect } from 'chai';
+import type { OperationDocument, OperationsDocument } from '../../../src/api/operation.js';
+import type { SimulatedSite } from '../../../tools/simulator/whole/site.js';
+import { explainFailure, openSite } from '../../kit/worlds/open-site.js';
+
+const SLOT = { text: 'the slot cdc is lost', isLoss: true };
+
+describe('an operation whose circumstances change after its plan @long', () => {
+  let site: SimulatedSite;
+  beforeEach(async () => {
+    site = await openSite();
+    await site.form();
+    // A preview needs positions from after the first promotion.
+    await site.cluster.clock.sleep(2000);
+  });
+  explainFailure(() => site);
+  afterEach(() => site.close());
+
+  async function outcomeOf(kind: string): Promise<OperationDocument> {
+    const find = async () =>
+      ((await site.cluster.get(2, '/api/v1/operations')) as OperationsDocument).operations.findLast(
+        (each) => each.kind === kind,
+      )!;
+    await site.waitFor(`the end of the ${kind}`, async () => (await find()).ended_at !== null, 120_000);
+    return find();
+  }
+  const schedule = (inMs: number, ...successor: string[]) =>
+    site.run(2, 'switchover', ...successor, '--at', new Date(site.cluster.clock.nowUnixMs() + inMs).toISOString());
+  function atStep(activity: string, act: () => void): void {
+    site.cluster.onLine = ({ message, fields }) => {
+      if (message !== 'step' || !JSON.stringify(fields).includes(activity)) return;
+      site.cluster.onLine = () => undefined;
+      act();
+    };
+  }
+
+  it('stops before a switchover with a loss that nobody has confirmed', async () => {
+    atStep('Draining', () => (site.cluster.servers.cautions = [SLOT]));
+    expect((await site.ts(2, 'rolling', 'restart', '{host}')).stderr).to.match(/the slot cdc is lost.*E_UNCONFIRMED/);
+    expect(await site.masterOf(2)).to.equal(1);
+    await site.run(2, 'rolling', '--resume', '--yes', 'restart', '{host}');
+    expect(await site.masterOf(2)).not.to.equal(1);
+  });
+
+  it('asks before an undrain switches back', async () => {
+    await site.run(2, 'config', 'set', 'rejoin', 'manual');
+    site.cluster.servers.cautions = [SLOT];
+    await site.run(2, 'drain', '10.0.0.1', '--yes');
+    await site.cluster.clock.sleep(2000);
+    expect((await site.ts(2, 'undrain', '10.0.0.1')).stderr).to.match(/the slot cdc is lost.*E_UNCONFIRMED/);
+    expect(await site.masterOf(2)).not.to.equal(1);
+    await site.run(2, 'undrain', '10.0.0.1', '--yes');
+    expect(await site.masterOf(2)).to.equal(1);
+  });
+
+  for (const [what, words, reason] of [
+    ['to a host that has been drained', ['drain', '10.0.0.3'], 'drained'],
+    ['in a pause', ['pause', '--for', '1h', '--reason', 'freeze'], 'freeze'],
+  ] as const) {
+    it(`does not switch over ${what}`, async () => {
+      await schedule(3000, '10.0.0.3');
+      await site.run(2, ...words);
+      expect((await outcomeOf('switchover')).error?.message).to.include(reason);
+      expect(await site.masterOf(2)).to.equal(1);
+    });
+  }
+
+  it('does not move the master back to the host that it was to leave', async () => {
+    await schedule(5000);
+    await site.run(2, 'switchover', '10.0.0.2');
+    expect(await outcomeOf('switchover')).to.include({ state: 'done' });
+    expect(await site.masterOf(2)).to.equal(2);
+  });
+
+  it('does not call a restore done whose master was replaced before the replicas had the data', async () => {
+    await site.run(2, 'backup');
+    atStep('Reinitializing', () => site.killHosts(1));
+    await site.ts(2, 'restore', 'b1', '--yes', '--timeout', '60');
+    expect((await outcomeOf('restore')).error?.message).to.include('has replaced 10.0.0.1:6379 as master');
+  });
+
+  it('does not remove a host in the guise of its replacement by a member', async () => {
+    expect((await site.ts(2, 'replace', 'host', '10.0.0.3', '10.0.0.2')).stderr).to.match(
+      /10\.0\.0\.2 is a member already[^]*always a master[^]*E_UNSAFE/,
+    );
+  });
+});
