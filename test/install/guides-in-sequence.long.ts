@@ -142,7 +142,7 @@ const CLUSTERS = [
     engine: 'Redis',
     guides: FOR_REDIS,
     packages: undefined,
-    async install(site: InstallSite) {
+    install: async (site: InstallSite) => {
       await site.follow('README.md#Quick start', (script) => script.replace(/ --virtual-address \S+/, ''));
       await site.settle();
       await (await site.shownMaster()).run(`${REDIS} SET first kept`);
@@ -153,7 +153,7 @@ const CLUSTERS = [
     engine: 'PostgreSQL',
     guides: FOR_POSTGRES,
     packages: POSTGRES_PACKAGES,
-    async install(site: InstallSite) {
+    install: async (site: InstallSite) => {
       for (const section of ['Install', 'Start']) await site.follow(`${GUIDES}/postgresql.md#${section}`);
     },
     data: `${PSQL} "select count(*) from orders where item like 'item %'" | grep -qx 100000`,

@@ -36,9 +36,7 @@ const recordSchema = z.object({
   claims: z.int(),
   log: logSchema,
   /** Set by a cancellation at once, and by a failure when the step has ended. */
-  error: z.nullable(
-    z.object({ code: z.catch(z.enum(ERROR_CODES), 'E_INTERNAL'), message: z.string(), hint: z.string() }),
-  ),
+  error: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string(), hint: z.string() })),
   remains: z.nullable(z.string()),
 });
 export type OperationRecord = Readonly<z.output<typeof recordSchema>>;
