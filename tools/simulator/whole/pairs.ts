@@ -1,5 +1,5 @@
 // One seed of `npm run simulate -- --pairs`: an operation is interrupted at one of its steps, and a second command is given
-// at that moment, and again afterwards. Consecutive seeds enumerate all operations, steps and second commands.
+// at that moment, and again afterwards. The seeds enumerate all operations, steps and second commands.
 
 import { serverId } from '../../../sentinel/index.js';
 import type { OperationDocument, OperationsDocument } from '../../../src/api/operation.js';
