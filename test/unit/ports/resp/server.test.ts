@@ -143,14 +143,14 @@ describe('resp/server', () => {
   });
 
   it('a subscriber that does not read is disconnected', async () => {
-    const client = await bed.client();
+    // The other client logs in first, because until then the limits of its sender could close it during the flood.
+    const [client, other] = [await bed.client(), await bed.client()];
     await client.ask('HELLO', '3');
     await client.ask('PSUBSCRIBE', '*');
     client.socket.pause();
     const order = [serverId('x'.repeat(1_048_576))];
     for (let sent = 0; sent < 40; sent += 1) bed.supervisor.emitEvent('telemetry', { kind: 'orderChanged', order });
-    const other = await bed.client();
-    expect(await other.ask('CLIENT', 'LIST', 'TYPE', 'pubsub')).to.equal('$0\r\n\r\n');
+    await waitFor('no subscriber', async () => (await other.ask('CLIENT', 'LIST', 'TYPE', 'pubsub')) === '$0\r\n\r\n');
   });
 
   it('the server stops reading from a client that does not read its replies', async () => {
