@@ -19,6 +19,7 @@ jobs:
         suite:
           - seeds
           - operations
+          - pairs
           - variants
           - engines
           - addresses

@@ -95,7 +95,7 @@ Id                                 On Host     Lost Writes                 Size 
   it('discard needs a confirmation that names the loss', async () => {
     lostStates[1].heldBack = serverId('10.0.0.5:6379');
     const { exitCode, stderr } = await run('discard', '10.0.0.5');
-    expect(exitCode).to.equal(64);
+    expect(exitCode).to.equal(1);
     expect(stderr).to.contain('would be destroyed').and.contain('ts lost discard 10.0.0.5 --yes');
     expect(lostStates[1].heldBack).not.to.equal(null);
   });

@@ -135,11 +135,11 @@ function unfinishedIn({ earlier }: Submitted, { hosts }: Services) {
   return { owner: data.claim.owner, hosts: left.filter((host) => hosts().includes(host)) };
 }
 
-/** In ascending order of their number of masters. */
+/** In ascending order of their number of masters, and then of their addresses. */
 function byMasters({ hosts }: Services, groups: readonly GroupDocument[]): readonly MonitorId[] {
   const masters = groups.flatMap(({ master, servers }) => servers.filter(({ server }) => server === master));
   const countOn = (monitor: MonitorId): number => masters.filter(({ host }) => host === hostOf(monitor)).length;
-  return hosts().toSorted((a, b) => countOn(a) - countOn(b));
+  return hosts().toSorted((a, b) => countOn(a) - countOn(b) || a.localeCompare(b, 'en', { numeric: true }));
 }
 
 /** Whether a host is drained by this owner. Throws E_NOT_OWNER for any other drain. */

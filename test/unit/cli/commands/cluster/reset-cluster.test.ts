@@ -58,7 +58,7 @@ The removal of 10.0.0.5 would be refused: it is the master.
     bed.supervisor.snapshots = [{ ...sampleSnapshot(), hasQuorum: false }];
     bed.supervisor.preview = () => ({ kind: 'reset', lost, voters, master: S(5), promotion: null, waitMs: 12_000 });
     const { exitCode, stderr } = await reset();
-    expect([exitCode, stderr.includes('there will be two masters')]).to.deep.equal([64, true]);
+    expect([exitCode, stderr.includes('there will be two masters')]).to.deep.equal([1, true]);
     const dryRun: unknown = JSON.parse((await reset('--dry-run', '--yes', '--json')).stdout);
     expect(dryRun).to.deep.nested.include({ done: false, 'previews[0].lost': lost });
     expect(bed.supervisor.requests).to.deep.equal([]);
