@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { COMMANDS } from '../../../tools/simulator/whole/pair-cases.js';
 import { bySuite } from '../../kit/sweeps.js';
 
 /** See test/kit/run-ts.ts for why this is no static import. */
@@ -7,7 +8,7 @@ const pairs = () => import('../../../tools/simulator/whole/pairs.js');
 describe('pairs of operations', () => {
   it('are interrupted at every step that each runs on a healthy cluster @long', async function () {
     this.timeout(300_000);
-    const { COMMANDS, countSteps } = await pairs();
+    const { countSteps } = await pairs();
     const counted: string[] = [];
     for (const command of COMMANDS)
       counted.push(`${command.line}: ${command.steps === 0 ? 0 : await countSteps(command)}`);

@@ -41,7 +41,7 @@ function parseFlags(args: readonly string[], io: Io) {
     .option('--seeds <count>', 'number of worlds (default: 100)')
     .option('--from <seed>', 'first seed (default: 1)')
     .option('--seed <seed>', 'run only this seed')
-    .option('--jobs <count>', 'number of threads (default: one per core)')
+    .option('--jobs <count>', 'number of threads or processes (default: one per core)')
     .option('--monitors <count>', 'monitors per world, 2 to 7')
     .option('--servers <count>', 'servers per world')
     .option('--mixed', 'cycle through all kinds of worlds')
@@ -93,7 +93,7 @@ function toSimulation(flags: Flags): Simulation {
   if (flags.whole === true || flags.pairs === true)
     rejectWith(flags.whole === true ? '--whole' : '--pairs', [
       ...world,
-      ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, jobs: flags.jobs, clocks, without }),
+      ...toArgs({ mixed: flags.mixed, exhaustive: flags.exhaustive, clocks, without }),
     ]);
   if (flags.kernel === true)
     rejectWith('--kernel', [

@@ -12,6 +12,7 @@ import type { ModelServer } from '../model/model-server.js';
 import { Violation } from '../model/violation.js';
 import type { CommandResult } from './cluster.js';
 import { RESTORED } from './model-jobs.js';
+import { CASES, type Command } from './pair-cases.js';
 import { PORT, SimulatedSite } from './site.js';
 
 export interface PairResult {
@@ -23,41 +24,9 @@ export interface PairResult {
   readonly trace: readonly string[];
 }
 
-interface Command {
-  /** `TIME` stands for a time in three seconds. */
-  readonly line: string;
-  /** How many steps the monitors run for it on a healthy cluster; 0 if it is no operation. */
-  readonly steps: number;
-  /** What it needs in order to do anything. */
-  readonly after?: string;
-}
-
 const HOSTS = [1, 2, 3];
 const SPARE = 4;
 const CACHE_PORT = 6380;
-const MAIN = '--group telemetry --yes --timeout 60';
-
-export const COMMANDS: readonly Command[] = [
-  { line: `restore latest ${MAIN}`, steps: 9 },
-  { line: `adopt 10.0.0.2 ${MAIN}`, steps: 9 },
-  { line: `reinit 10.0.0.3 ${MAIN}`, steps: 2 },
-  { line: `restart ${MAIN}`, steps: 5 },
-  { line: `restart 10.0.0.1 --in-place ${MAIN}`, steps: 4 },
-  { line: 'drain 10.0.0.1', steps: 1 },
-  { line: 'undrain 10.0.0.1 --spread', steps: 2, after: 'drain 10.0.0.1' },
-  { line: 'rolling --timeout 60 restart {host}', steps: 7 },
-  { line: 'rebalance --masters', steps: 1 },
-  { line: 'switchover --group telemetry --at TIME', steps: 2 },
-  { line: 'rotate secret', steps: 3 },
-  { line: 'release --group cache --yes', steps: 2 },
-  { line: 'add host 10.0.0.4', steps: 2 },
-  { line: 'remove host 10.0.0.3 --force', steps: 2 },
-  { line: 'replace host 10.0.0.3 10.0.0.4 --timeout 60', steps: 2 },
-  { line: 'switchover 10.0.0.2 --group telemetry', steps: 0 },
-  { line: 'config set down_after 3s --group telemetry', steps: 0 },
-  { line: 'pause --for 1m --reason maintenance', steps: 0 },
-  { line: 'reset-cluster --yes', steps: 0 },
-];
 
 const INTERRUPTIONS = [
   'the terminal hangs up',
@@ -69,22 +38,13 @@ const INTERRUPTIONS = [
 ] as const;
 type Interruption = (typeof INTERRUPTIONS)[number];
 
-const CASES = COMMANDS.flatMap((first) =>
-  Array.from({ length: first.steps }, (_, index) =>
-    COMMANDS.map((second) => ({ first, step: index + 1, second })),
-  ).flat(),
-);
-
-/** After this many seeds the cases repeat, each with the next interruption. */
-export const CASE_COUNT = CASES.length;
-
 /** A prime above the number of cases. It spreads a short range of seeds over all operations. */
 const STRIDE = 7919;
 
 /** The same seed gives the same result. An error that is no `Violation` is reported under the rule `recovery`. */
 export async function runPair(seed: number): Promise<PairResult> {
   const run = new PairRun(new SimulatedSite({ seed, hosts: SPARE }));
-  const [index, round] = [(seed * STRIDE) % CASE_COUNT, Math.floor(seed / CASE_COUNT)];
+  const [index, round] = [(seed * STRIDE) % CASES.length, Math.floor(seed / CASES.length)];
   const interruption = INTERRUPTIONS[(index + round) % INTERRUPTIONS.length] ?? INTERRUPTIONS[0];
   const violation = await run.perform(CASES[index], interruption).then(
     () => null,
