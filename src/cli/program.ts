@@ -5,7 +5,6 @@ import { AppError } from '../platform/errors.js';
 import { errorWithGroup } from '../texts/advice.js';
 import { GLOBAL_OPTIONS, usageOf, type Definition } from './commands/definition.js';
 import { renderFamilyHelp, renderHelp } from './help.js';
-import { removalError } from './removed.js';
 import { COMMANDS } from './sections.js';
 import { CHANGE_INTERRUPTED, type Io } from './terminal/io.js';
 import { readColorChoice } from './terminal/style.js';
@@ -27,13 +26,13 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
     .addOption(globalOption('--config <file>'))
     .addOption(globalOption('--key-file <file>'))
     .addOption(globalOption('--color <when>').argParser(readColorChoice))
-    .configureHelp({ formatHelp: (): string => unlessRemoved(program, renderHelp(name)) })
+    .configureHelp({ formatHelp: (): string => renderHelp(name) })
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stderr.write(text),
       outputError: () => undefined,
     });
-  throwUsageErrors(program, program, `See ${name} --help.`);
+  throwUsageErrors(program, `See ${name} --help.`);
   // Building only the command that is invoked shortens startup.
   const invoked = COMMANDS.find((each) => each.name.split(' ').every((word, index) => argv[index] === word));
   for (const definition of invoked === undefined ? COMMANDS : [invoked]) {
@@ -52,13 +51,6 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
   return program;
 }
 
-/** Commander answers `--help` after an unknown command with the help of its parent. */
-function unlessRemoved(program: CommandUnknownOpts, help: string): string {
-  const error = removalError(program.name(), program.args);
-  if (error !== null) throw error;
-  return help;
-}
-
 function globalOption<Flags extends keyof typeof GLOBAL_OPTIONS>(flags: Flags): Option<Flags> {
   return new Option(flags, GLOBAL_OPTIONS[flags]);
 }
@@ -68,11 +60,11 @@ function collect(value: string, previous: readonly string[] = []): readonly stri
 }
 
 /** Commander's own messages have neither an error code nor a hint. */
-function throwUsageErrors(program: CommandUnknownOpts, command: CommandUnknownOpts, hint: string): void {
+function throwUsageErrors(command: CommandUnknownOpts, hint: string): void {
   command.exitOverride((cause) => {
     const message = /^error: ([^]+)$/.exec(cause.message)?.[1]?.replaceAll('\n', ' ');
     if (message === undefined) throw cause;
-    throw removalError(program.name(), program.args) ?? new AppError('E_USAGE', message, { hint, cause });
+    throw new AppError('E_USAGE', message, { hint, cause });
   });
 }
 
@@ -87,7 +79,6 @@ function addCommand(program: CommandUnknownOpts, definition: Definition): Comman
   for (const [flags, help] of Object.entries(options)) command.option(flags, help);
   const ts = program.name();
   throwUsageErrors(
-    program,
     command,
     `Usage: ${ts} ${usageOf(definition)}\nExample: ${ts} ${example}\nOptions: ${ts} help ${name}`,
   );
@@ -97,10 +88,8 @@ function addCommand(program: CommandUnknownOpts, definition: Definition): Comman
 function familyOf(program: CommandUnknownOpts, name: string): CommandUnknownOpts {
   const known = program.commands.find((command) => command.name() === name);
   if (known !== undefined) return known;
-  const family = program
-    .command(name)
-    .configureHelp({ formatHelp: () => unlessRemoved(program, renderFamilyHelp(program.name(), name)) });
-  throwUsageErrors(program, family, `See ${program.name()} help ${name}.`);
+  const family = program.command(name).configureHelp({ formatHelp: () => renderFamilyHelp(program.name(), name) });
+  throwUsageErrors(family, `See ${program.name()} help ${name}.`);
   return family;
 }
 
@@ -115,9 +104,6 @@ function addHelpCommand(program: CommandUnknownOpts): void {
       let found: CommandUnknownOpts | undefined = program;
       for (const word of words) found = found?.commands.find((command) => command.name() === word);
       if (found !== undefined) return found.help();
-      throw (
-        removalError(ts, words) ??
-        new AppError('E_USAGE', `there is no command "${ts} ${words.join(' ')}"`, { hint: `See ${ts} --help.` })
-      );
+      throw new AppError('E_USAGE', `there is no command "${ts} ${words.join(' ')}"`, { hint: `See ${ts} --help.` });
     });
 }

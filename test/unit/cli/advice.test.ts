@@ -52,9 +52,7 @@ describe('a command that a message suggests, in a cluster of several groups', ()
       const { exitCode, stderr } = await run(...words);
       const line = `ts ${words.join(' ')}`;
       expect(exitCode, `${line}\n${stderr}`).not.to.equal(70);
-      expect(stderr, line).not.to.match(
-        /^Usage: |^See ts (--)?help|has been removed|select one|several groups|ambiguous/im,
-      );
+      expect(stderr, line).not.to.match(/^Usage: |^See ts (--)?help|select one|several groups|ambiguous/im);
       const { requests, submissions } = bed.supervisor;
       const others = [...requests, ...submissions.filter(concernsOneGroup)].filter(({ group }) => group !== 'billing');
       expect(others, line).to.deep.equal([]);
@@ -125,7 +123,7 @@ describe('a command that a message suggests, in a cluster of several groups', ()
   }
 
   it('works from every string in the source, once it has been given the group', async () => {
-    const files = readSources('src').filter(({ path }) => path !== 'src/cli/removed.ts');
+    const files = readSources('src');
     const commands = files.flatMap((file) => suggestedCommands(withGroup(stringsOf(file), 'billing')));
     const lines = commands.filter(isHarmless).map((words) => `ts ${completed(words).join(' ')}`);
     expect(await follow(lines.join('\n'))).to.be.above(30);

@@ -84,17 +84,6 @@ Example: ts add server 10.0.0.6 10.0.0.5 10.0.0.7
 Options: ts help add server
 `,
     ],
-    [['init'], 'ts: "ts init" has been removed [E_USAGE]\nUse ts rejoin instead.\n'],
-    [['init', '--help'], 'Use ts rejoin'],
-    [['show', 'events', '--help'], 'Use ts show notifications'],
-    [['help', 'verify'], 'Use ts check replication'],
-    [['--monitor', 'a', 'log', '--follow'], 'Use ts history --all'],
-    [['test', 'events'], 'Use ts check notifications'],
-    [['lost', 'give-up', '10.0.0.5', '--yes-lose-history'], 'Use ts lost discard'],
-    [['failover', '--here'], 'Use ts switchover --local'],
-    [['failover', '10.0.0.6', '--at=03:00'], 'Use ts switchover --at'],
-    [['rolling', '--wait', '5', '--', 'true'], 'Use --timeout'],
-    [['simulate', '--seeds', '1', '--exhaustive'], 'Use npm run simulate'],
     [['completion', 'fish'], 'Use bash or zsh.'],
   ] as const) {
     it(`exits with 64 on "${argv.join(' ')}" and explains the error`, async () => {
