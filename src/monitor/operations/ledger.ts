@@ -8,7 +8,7 @@ import { decodeRecords, encodeRecords, type OperationRecord, type Situation } fr
 
 export interface LedgerOptions {
   readonly self: MonitorId;
-  readonly cluster: Pick<Cluster, 'operations' | 'storeOperations' | 'snapshot' | 'hosts'>;
+  readonly cluster: Pick<Cluster, 'operations' | 'storeOperations' | 'snapshot' | 'hosts' | 'revision'>;
   /** Undefined if this monitor does not run the group. */
   readonly votersOf: (group: string) => readonly MonitorId[] | undefined;
   readonly nowUnixMs: () => number;
@@ -39,6 +39,11 @@ export class Ledger {
     return cluster.hosts().includes(self) && cluster.snapshot().hasQuorum;
   }
 
+  /** According to the cluster configuration, which this monitor may not have applied yet. */
+  hasGroup(name: string | null): boolean {
+    return this.#options.cluster.revision().document.groups.some((group) => group.name === name);
+  }
+
   situation(): Situation {
     const { self, cluster, nowUnixMs } = this.#options;
     const usable = cluster
@@ -55,8 +60,15 @@ export class Ledger {
 
   #ableTo(work: Work<object> | undefined): readonly MonitorId[] {
     const [all, wanted] = [this.#options.cluster.hosts(), work?.hosts];
-    const able = wanted !== undefined && 'votersOf' in wanted ? this.#options.votersOf(wanted.votersOf) : wanted;
+    const able = wanted !== undefined && 'votersOf' in wanted ? this.#votersOf(wanted.votersOf) : wanted;
     return able?.filter((host) => all.includes(host)) ?? all;
+  }
+
+  /** A monitor that does not run an existing group leaves the work to the others. */
+  #votersOf(group: string): readonly MonitorId[] | undefined {
+    const { self, cluster, votersOf } = this.#options;
+    const others = cluster.hosts().filter((host) => host !== self);
+    return votersOf(group) ?? (others.length > 0 && this.hasGroup(group) ? others : undefined);
   }
 
   /** Empty if this version does not know the kind, or cannot read its arguments. */

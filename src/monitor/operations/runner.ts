@@ -42,7 +42,7 @@ const progressSchema = z.array(
 /** This monitor's work on one operation. */
 interface Shift {
   control: AbortController;
-  /** Null between two steps. */
+  /** The latest attempt; null before the first. */
   current: { readonly record: OperationRecord; readonly attempt: Attempt } | null;
 }
 
@@ -193,7 +193,8 @@ export class Runner {
     log.info({ operation: record.id, step: record.step + 1, activity: work.title }, isUndo ? 'undoing' : 'step');
     let error = await attempt.run();
     // Nothing is left to undo in a group that has been removed.
-    const isUndone = (): boolean => error === null || error.code === 'E_UNKNOWN_GROUP';
+    const isUndone = (): boolean =>
+      error === null || (error.code === 'E_UNKNOWN_GROUP' && !ledger.hasGroup(record.group));
     while (isUndo && error !== null && !isUndone() && !shift.control.signal.aborted) {
       attempt.progress = { ...attempt.progress, waitingFor: error.message };
       this.#publish();
