@@ -3,8 +3,7 @@
 import { CommanderError } from '@commander-js/extra-typings';
 import { AppError, EXIT, errorStack } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';
-import type { Io } from './terminal/io.js';
-import { printableLines } from '../platform/values/printable.js';
+import { printError, type Io } from './terminal/io.js';
 import { createProgram } from './program.js';
 import { readVersion } from '../platform/files/package-file.js';
 
@@ -29,13 +28,11 @@ export async function runTs(argv: readonly string[], io: Io): Promise<number> {
 }
 
 function report(error: unknown, io: Io): number {
-  const name = io.programName ?? 'ts';
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   if (error instanceof AppError) {
-    io.stderr.write(`${name}: ${printableLines(error.message)} [${error.code}]\n`);
-    if (error.hint !== '') io.stderr.write(`${printableLines(error.hint)}\n`);
+    printError(io, error);
     return exitCodeOfError(error.code);
   }
-  io.stderr.write(`${name}: internal error: ${errorStack(error)}\n`);
+  io.stderr.write(`${io.programName ?? 'ts'}: internal error: ${errorStack(error)}\n`);
   return EXIT.bug;
 }

@@ -2,7 +2,9 @@
 
 import type { HostView } from '../../host/preflight/host-view.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
+import type { AppError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
+import { printableLines } from '../../platform/values/printable.js';
 import type { Terminal } from './full-screen.js';
 
 export interface Io {
@@ -46,4 +48,9 @@ export interface TextSink {
 /** Unlimited for pipes and files. watch(1) sets COLUMNS; a serial console may report 0 columns. */
 export function widthOf({ stdout, env }: Io): number {
   return Number(env['COLUMNS']) || stdout.columns || Number.POSITIVE_INFINITY;
+}
+
+export function printError(io: Io, { code, message, hint }: Pick<AppError, 'code' | 'message' | 'hint'>): void {
+  io.stderr.write(`${io.programName ?? 'ts'}: ${printableLines(message)} [${code}]\n`);
+  if (hint !== '') io.stderr.write(`${printableLines(hint)}\n`);
 }

@@ -18,7 +18,7 @@ import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { listMonitors, withMonitor, type ChangeOptions } from '../../client/session.js';
 import { withConsent } from '../../terminal/confirm.js';
-import type { Io } from '../../terminal/io.js';
+import { printError, type Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { readTimeoutMs } from '../../terminal/timeout.js';
 
@@ -72,15 +72,14 @@ export async function runOperation(
   return output.finish(`${sentenceOf(io, operation)} To cancel it: ts operation cancel ${operation.id}`, operation);
 }
 
-/** Prints the progress. Returns the exit code if the operation succeeds, and otherwise throws its error. */
+/** Prints the progress and the result, and returns the exit code. That of a failure is 1, because its outcome is known. */
 export async function follow(output: Output, first: OperationDocument, runCommand?: CommandRunner): Promise<number> {
   const last = await awaitEnd(output, first, runCommand);
   if (last.error === null) return output.finish('', last);
   const { code, message, hint } = last.error;
   const state = hasEnded(last) ? last.remains : `${sentenceOf(output.io, last)} See: ts operation show ${last.id}`;
-  throw new AppError(code, message, {
-    hint: [...new Set([hint, state ?? ''])].filter((part) => part !== '').join('\n'),
-  });
+  printError(output.io, { code, message, hint: [...new Set([hint, state])].filter(Boolean).join('\n') });
+  return EXIT.failed;
 }
 
 /** Also returns an operation whose undo is taking long. */
