@@ -133,6 +133,17 @@ export interface OperationRequest {
   readonly force?: boolean | undefined;
 }
 
+/** `continueBody` in src/ports/http/requests.ts describes the fields. */
+export interface CommandReport {
+  readonly step: number;
+  readonly client: string;
+  readonly is_running?: boolean | undefined;
+  readonly problem?: string | undefined;
+}
+
+/** How often a client reports that its command is still running. */
+export const CLIENT_REPORT_MS = 5000;
+
 /** Names an operation, as in "operation 7 (drain 10.0.0.5) by alice on 10.0.0.6". */
 export function operationText({ id, title, owner }: Pick<OperationDocument, 'id' | 'title' | 'owner'>): string {
   return `operation ${id} (${title}) by ${owner}`;

@@ -35,7 +35,13 @@ import type { HostDocument } from './host.js';
 import type { JobDocument, JobRequest } from './job.js';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from './join.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
-import type { OperationDocument, OperationRequest, OperationsDocument, SubmissionDocument } from './operation.js';
+import type {
+  CommandReport,
+  OperationDocument,
+  OperationRequest,
+  OperationsDocument,
+  SubmissionDocument,
+} from './operation.js';
 import type { UpgradeDocument } from './upgrade.js';
 
 /** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
@@ -116,8 +122,8 @@ export interface OperationControl {
   submit(request: OperationRequest, by: string, consent: Consent): Promise<SubmissionDocument>;
   /** Resolves when a majority has stored the cancellation, which is before the operation has ended. */
   cancel(id: number, by: string, consent: Consent): Promise<OperationDocument>;
-  /** Reports the result of the command for which `step` waits. Does nothing if the operation has left that step. */
-  continue(id: number, step: number, problem: string | null): Promise<OperationDocument>;
+  /** Does nothing if the operation has left that step. E_LOCKED means that another client is running the commands. */
+  continue(id: number, report: CommandReport): Promise<OperationDocument>;
 }
 
 /** Runs one job at a time for each group on this host. */

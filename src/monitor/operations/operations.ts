@@ -6,6 +6,7 @@ import type { Consent } from '../../api/consent.js';
 import {
   hasEnded,
   operationText,
+  type CommandReport,
   type OperationDocument,
   type OperationRequest,
   type OperationsDocument,
@@ -20,9 +21,9 @@ import { requireConsent } from '../cluster/consequences.js';
 import { UNCHANGED, type Plan } from './kinds/kind.js';
 import { KINDS } from './kinds/index.js';
 import { Ledger, type LedgerOptions } from './ledger.js';
-import { abandoned, advanced, errorOf, failed, holderAmong, lossKey, stopped, workOf } from './record.js';
+import { abandoned, advanced, commandOf, errorOf, failed, holderAmong, lossKey, stopped, workOf } from './record.js';
 import type { OperationRecord, Situation } from './record.js';
-import { absenceText, Runner, type RunnerOptions } from './runner.js';
+import { ABSENT_CLIENT, absenceText, Runner, type RunnerOptions } from './runner.js';
 
 export interface OperationsOptions extends Omit<LedgerOptions, 'votersOf'>, Omit<RunnerOptions, 'ledger'> {
   /** Rejects with AppError E_NO_QUORUM or E_NOT_MEMBER unless the cluster can store anything. */
@@ -109,7 +110,7 @@ export class Operations implements OperationControl {
       const next = { ...record, error: record.error ?? errorOf(new AppError('E_CANCELLED', `cancelled by ${by}`)) };
       if (record.state === 'scheduled') return { ...abandoned(next, situation), remains: UNCHANGED };
       if (isForced) return abandoned(next, situation);
-      const isIdle = isDryRun || situation.stepsOf(record)[record.step]?.command !== undefined;
+      const isIdle = isDryRun || commandOf(record, situation) !== undefined;
       if (record.state === 'running' && isIdle) return stopped(next, situation);
       // The coordinator stops the operation, so that the undo does not overlap with the step.
       return record.error === null ? next : null;
@@ -118,17 +119,21 @@ export class Operations implements OperationControl {
     return this.#describe(record ?? this.#recordOf(id));
   }
 
-  async continue(id: number, step: number, problem: string | null): Promise<OperationDocument> {
+  async continue(id: number, { step, client, is_running, problem }: CommandReport): Promise<OperationDocument> {
     await this.#options.requireQuorum();
     const record = await this.#ledger.store((situation) => {
       const latest = this.#recordOf(id);
-      if (latest.state === 'running' && latest.step < step - 1) throw new AppError('E_BUSY', `step ${step} is not due`);
-      if (latest.state !== 'running' || latest.step !== step - 1) return null;
-      if (situation.stepsOf(latest)[latest.step]?.command === undefined)
+      if (latest.state !== 'running') return null;
+      if (latest.step < step - 1) throw new AppError('E_BUSY', `step ${step} is not due`);
+      if ((latest.client ?? client) !== client && !this.#runner.isClientAbsent(latest)) throw lockedBy(latest);
+      if (latest.step > step - 1) return null;
+      if (commandOf(latest, situation) === undefined)
         throw new AppError('E_USAGE', `step ${step} does not wait for a command`);
-      return problem === null
-        ? advanced(latest, step, situation)
-        : failed(latest, new AppError('E_UNSAFE', problem), situation);
+      const next = { ...latest, client, claims: latest.claims + 1 };
+      if (is_running === true) return next;
+      return problem === undefined
+        ? advanced(next, step, situation)
+        : failed(next, new AppError('E_UNSAFE', problem), situation);
     });
     return this.#describe(record ?? this.#recordOf(id));
   }
@@ -207,9 +212,9 @@ export class Operations implements OperationControl {
     const isActive = state === 'running' || state === 'undoing';
     const situation = isActive ? this.#ledger.situation() : null;
     const progress = isActive ? this.#runner.progressOf(record) : undefined;
-    const command = (state === 'running' && situation?.stepsOf(record)[step]?.command) || null;
+    const command = commandOf(record, this.#ledger) ?? null;
     const isUnattended = command === null && situation?.usable.includes(coordinator) === false;
-    const absence = isUnattended ? absenceText(record) : null;
+    const absence = isUnattended ? absenceText(record) : this.#runner.isClientAbsent(record) ? ABSENT_CLIENT : null;
     const obstacle = isActive && !this.#ledger.hasQuorum() ? 'a majority of the hosts is unreachable' : absence;
     const scoped = (text: string) => withGroup(text, this.#nameOf(group));
     return {
@@ -247,8 +252,11 @@ function isAdmin({ requireAdmin }: Consent): boolean {
 
 function requireFree(records: readonly OperationRecord[], situation: Situation): void {
   const holder = holderAmong(records, situation);
-  if (holder === undefined) return;
-  throw new AppError('E_LOCKED', `${operationText(holder)} is in progress`, {
+  if (holder !== undefined) throw lockedBy(holder);
+}
+
+function lockedBy(holder: OperationRecord): AppError {
+  return new AppError('E_LOCKED', `${operationText(holder)} is in progress`, {
     hint: `${UNCHANGED} To follow it: ts operation show ${holder.id} --follow\nTo stop it: ts operation cancel ${holder.id}`,
   });
 }

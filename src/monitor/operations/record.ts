@@ -34,6 +34,8 @@ const recordSchema = z.object({
   coordinator: monitorSchema,
   /** How often a monitor has begun that work. Each beginning is a write, which proves that its record is the latest. */
   claims: z.int(),
+  /** Identifies the client that runs the operator's commands. Each of its reports on a command counts as a claim. */
+  client: z.optional(z.string()),
   log: logSchema,
   /** Set by a cancellation at once, and by a failure when the step has ended. */
   error: z.nullable(z.object({ code: z.enum(ERROR_CODES), message: z.string(), hint: z.string() })),
@@ -93,6 +95,11 @@ export interface Situation {
 export function workOf(record: OperationRecord, { stepsOf }: Pick<Situation, 'stepsOf'>): Work<object> | undefined {
   const step = stepsOf(record)[record.step];
   return record.state === 'undoing' ? step?.undo : step;
+}
+
+/** The command for which the operation waits; undefined if a monitor has the turn. */
+export function commandOf(record: OperationRecord, situation: Pick<Situation, 'stepsOf'>): Step<object>['command'] {
+  return record.state === 'running' ? situation.stepsOf(record)[record.step]?.command : undefined;
 }
 
 /** The operation that holds the lock. An undo that waits for an absent host does not, or that host could not be replaced. */

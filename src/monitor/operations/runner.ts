@@ -3,7 +3,7 @@
 
 import * as z from 'zod/mini';
 import { hostOf, type MonitorId } from '../../../sentinel/index.js';
-import { hasEnded, operationText, OPERATION_STATES } from '../../api/operation.js';
+import { CLIENT_REPORT_MS, hasEnded, operationText, OPERATION_STATES } from '../../api/operation.js';
 import type { PeerChannel, Reports } from '../../net/peers/channel.js';
 import { AppError } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
@@ -11,7 +11,7 @@ import { pause, type Cancel } from '../../platform/timers.js';
 import { Attempt, type Progress } from './attempt.js';
 import type { Ledger } from './ledger.js';
 import * as transitions from './record.js';
-import { logSchema, workOf, type OperationRecord, type Situation } from './record.js';
+import { commandOf, logSchema, workOf, type OperationRecord, type Situation } from './record.js';
 import type { Services } from './kinds/parts.js';
 
 export interface RunnerOptions {
@@ -27,6 +27,7 @@ const TAKEOVER_MS = 3000;
 /** A scheduled operation that cannot begin within this time fails, because its maintenance window may be over. */
 const MAX_DELAY_MS = 600_000;
 const PUBLISH_MS = 50;
+const CLIENT_ABSENT_MS = 3 * CLIENT_REPORT_MS;
 
 const progressSchema = z.array(
   z.object({
@@ -87,6 +88,14 @@ export class Runner {
     return this.#reports.of(coordinator)?.find((each) => each.id === id && each.step === step && each.state === state);
   }
 
+  /** Whether the operation waits for a command whose client has missed several reports. */
+  isClientAbsent(record: OperationRecord): boolean {
+    const { ledger, services } = this.#options;
+    const known = this.#unattendedSinceMs.get(record.id);
+    const silentMs = known?.turn === turnOf(record) ? services.timers.nowMs() - known.atMs : 0;
+    return commandOf(record, ledger) !== undefined && silentMs >= CLIENT_ABSENT_MS;
+  }
+
   #tick(): void {
     const { ledger } = this.#options;
     for (const [id, { control, current }] of this.#shifts) {
@@ -118,7 +127,13 @@ export class Runner {
       return isDue && this.#begun(record, situation) !== null ? (...given) => this.#begun(...given) : null;
     }
     const [step, work] = [ledger.stepsOf(record)[record.step], workOf(record, situation)];
-    if (work === undefined || (record.state === 'running' && step?.command !== undefined)) return null;
+    if (work === undefined) return null;
+    if (commandOf(record, situation) !== undefined) {
+      const silentMs = this.#unattendedMs(record, [], services.timers.nowMs()) - place * TICK_MS;
+      const error = new AppError('E_UNREACHABLE', ABSENT_CLIENT, { hint: 'Make sure that its command has exited.' });
+      const isOver = silentMs >= CLIENT_ABSENT_MS + record.timeoutMs;
+      return isOver ? (latest, now) => transitions.failed(latest, error, now) : null;
+    }
     const claim: Transition = (latest) => ({ ...latest, coordinator: self, claims: latest.claims + 1 });
     const able = situation.ableTo(work);
     if (record.coordinator === self && able.includes(self)) return claim;
@@ -243,6 +258,8 @@ export class Runner {
   }
 }
 
+export const ABSENT_CLIENT = 'its ts rolling has stopped reporting';
+
 export function absenceText({ coordinator }: OperationRecord): string {
   return `the monitor on ${hostOf(coordinator)} is unreachable, or cannot vote`;
 }
@@ -253,7 +270,7 @@ function isAble(record: OperationRecord, situation: Situation): boolean {
 
 /** A write that assigns work to its own writer is also that monitor's claim. */
 function withOwnClaim(record: OperationRecord, situation: Situation): OperationRecord {
-  const isCommand = record.state === 'running' && situation.stepsOf(record)[record.step]?.command !== undefined;
+  const isCommand = commandOf(record, situation) !== undefined;
   const isOwn = record.coordinator === situation.self && record.claims === 0 && !isCommand && !hasEnded(record);
   return isOwn && isAble(record, situation) ? { ...record, claims: 1 } : record;
 }

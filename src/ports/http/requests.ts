@@ -359,10 +359,14 @@ export const continueBody = {
   schema: z.strictObject({
     /** The step that waits for the command. */
     step: wholeField(1, 10_000),
+    /** Any text of at most 64 characters that identifies this client. Another is refused until it has been silent for 15 s. */
+    client: lineField(1, 64),
+    /** The command has not ended. Send this before you start it, and then every 5 s. */
+    is_running: switchField,
     /** Why the command has failed, which ends the operation. Omit it after a success. */
     problem: z.optional(lineField(1, 1000)),
   }),
-  example: '{"step": 2}',
+  example: '{"step": 2, "client": "deploy-17"}',
 };
 
 const hexField = (digits: number) => {

@@ -396,10 +396,10 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/api/v1/operations/:id/continue',
     permission: 'operate',
-    summary: 'Reports the result of the command for which a `rolling` operation waits.',
+    summary: 'Reports on the command for which a `rolling` operation waits.',
     body: continueBody,
     response: operationDocumentSchema,
-    handle: (call, { step, problem = null }) => call.supervisor.operations.continue(operationIdOf(call), step, problem),
+    handle: (call, body) => call.supervisor.operations.continue(operationIdOf(call), body),
   }),
   route({
     method: 'GET',

@@ -109,3 +109,50 @@ describe('an operation', () => {
     expect(await site.masterOf(successor)).to.equal(successor);
   });
 });
+
+describe('the client of ts rolling', () => {
+  let site: SimulatedSite;
+  let terminal: AbortController;
+  beforeEach(async () => {
+    [site, terminal] = [await openSite(), new AbortController()];
+    await site.form();
+  });
+  explainFailure(() => site);
+  afterEach(() => site.close());
+
+  const latest = async () =>
+    ((await site.cluster.get(1, '/api/v1/operations')) as OperationsDocument).operations.at(-1);
+  /** Starts a run whose command takes a minute, and resolves when the first has begun. */
+  async function begin(): Promise<void> {
+    void site.cluster.ts(1, 'rolling --timeout 10 restart {host} 60'.split(' '), {}, terminal.signal);
+    await site.waitFor('the first command', async () => Boolean((await latest())?.command));
+    await site.cluster.clock.sleep(1000);
+  }
+
+  it('keeps its turn for longer than the timeout, and a second client runs no command', async () => {
+    await begin();
+    const { code, stdout, stderr } = await site.ts(3, 'rolling', '--resume', 'restart', '{host}');
+    expect([code, stdout.includes('Maintaining'), stderr.includes('[E_LOCKED]')]).to.deep.equal([1, false, true]);
+    await site.cluster.clock.sleep(10_000);
+    expect(await latest()).to.include({ state: 'running', step: 2, waiting_for: null });
+  });
+
+  it('is replaced by a second one after it has exited @long', async () => {
+    await begin();
+    terminal.abort();
+    expect(await site.run(3, 'rolling', '--resume', 'restart', '{host}')).to.include('All 3 hosts are done');
+    expect(await latest()).to.include({ id: 1, state: 'done' });
+  });
+
+  it('is missed, and then the operation ends and frees the lock', async () => {
+    await begin();
+    terminal.abort();
+    await site.waitFor(
+      'a reason',
+      async () => (await latest())?.waiting_for === 'its ts rolling has stopped reporting',
+    );
+    const { code, stderr } = await site.ts(3, 'operation', 'show', '--follow');
+    expect([code, stderr.includes('10.0.0.2 is still drained')], stderr).to.deep.equal([1, true]);
+    expect(await site.run(3, 'rolling', '--resume', 'restart', '{host}')).to.include('All 3 hosts are done');
+  });
+});

@@ -81,7 +81,7 @@ export class SimulatedCluster {
 
   /**
    * Runs `ts` on host `n`, with that host's quorate.yaml. Throws for a command that has no model. `hangUp` kills it.
-   * The command of `ts rolling` is `restart {host}`, which restarts the servers there; any other fails.
+   * The command of `ts rolling` is `restart {host} [SECONDS]`, which restarts the servers there; any other fails.
    */
   async ts(
     n: number,
@@ -103,7 +103,7 @@ export class SimulatedCluster {
           nowUnixMs: () => this.clock.nowUnixMs(),
           timers,
           tcp,
-          runProgram: (args) => pause(timers, 1000).then(() => this.#runProgram(args)),
+          runProgram: (args) => pause(timers, 1000 * Number(args[2] ?? 1)).then(() => this.#runProgram(args)),
         }),
       ]),
     );
@@ -151,6 +151,7 @@ export class SimulatedCluster {
   /** Kills the monitors, and removes their files. */
   close(): void {
     for (const host of this.hosts) host.kill();
+    this.clock.stop();
     rmSync(this.#directory, { recursive: true, force: true });
   }
 

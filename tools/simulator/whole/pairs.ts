@@ -237,7 +237,7 @@ class PairRun {
     return result;
   }
 
-  /** An operator whose `ts rolling` was interrupted resumes it. Nothing else needs help. */
+  /** An operator whose `ts rolling` was interrupted resumes it, rather than wait for its timeout. */
   async #awaitOperations(): Promise<void> {
     const { clock } = this.#site.cluster;
     for (const untilMs = clock.nowMs() + 300_000; ; await clock.sleep(1000)) {

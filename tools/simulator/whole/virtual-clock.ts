@@ -69,6 +69,11 @@ export class VirtualClock implements Timers {
     return this.run(pause(this, ms));
   }
 
+  /** Abandons all work. The clock would otherwise advance for ever beside that of the next simulation. */
+  stop(): void {
+    this.#waiting.clear();
+  }
+
   async #advance(): Promise<void> {
     this.#isAdvancing = true;
     try {

@@ -2,10 +2,12 @@
 // it has the operator's rights.
 
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { operationDocumentSchema } from '../../../api/operation.js';
+import { CLIENT_REPORT_MS, operationDocumentSchema, type CommandReport } from '../../../api/operation.js';
 import { parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
+import { systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
 import { retry } from '../../client/retry.js';
 import { withMonitor } from '../../client/session.js';
@@ -20,6 +22,10 @@ interface RollingOptions extends OperationOptions {
   readonly fullStop: string | undefined;
 }
 
+const TRANSIENT = ['E_BUSY', 'E_NO_QUORUM', 'E_STARTING', 'E_TIMEOUT', 'E_UNREACHABLE'] as const;
+/** By then the monitors have noticed that an earlier client has exited. */
+const TAKEOVER_MS = 4 * CLIENT_REPORT_MS;
+
 export async function rolling(io: Io, command: readonly string[], options: RollingOptions): Promise<number> {
   const { spread, resume, fullStop, dryRun } = options;
   const runCommand = commandRunner(io, command, options);
@@ -30,8 +36,8 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
 }
 
 function commandRunner(io: Io, command: readonly string[], options: RollingOptions): CommandRunner {
-  /** By step. A monitor that is behind may ask for a command again. */
-  const problems = new Map<number, string | null>();
+  const [client, timers] = [randomUUID(), io.timers ?? systemTimers];
+  const policy = { codes: TRANSIENT, timeoutMs: readTimeoutMs(options.timeout) };
   return async (operation) => {
     const { id, step } = operation;
     const { host = '', phase = 'maintain' } = operation.command ?? {};
@@ -42,24 +48,29 @@ function commandRunner(io: Io, command: readonly string[], options: RollingOptio
     const args = (phase === 'stop' ? ['sh', '-c', options.fullStop ?? ''] : command).map((arg) =>
       arg.replaceAll('{host}', host),
     );
+    const monitors = await withFallback(io, options, operation);
+    const report = (state: Pick<CommandReport, 'is_running' | 'problem'>) => {
+      const change = { body: { step, client, ...state }, read: operationDocumentSchema };
+      return withMonitor(io, monitors, (each) => each.change('POST', `/api/v1/operations/${id}/continue`, change));
+    };
+    const claim = () => retry(io, policy, () => report({ is_running: true }));
+    const claimed = await retry(io, { codes: ['E_LOCKED'], timeoutMs: TAKEOVER_MS }, claim);
+    // The monitor that has asked for the command was behind.
+    if (claimed.step !== step || claimed.command === null) return;
     const advice = `To continue, repeat the command with --resume. To abort: ts operation cancel ${id}`;
     io.setInterruptMessage?.(
       `\nts: interrupted. A host may be drained, and its command may still be running. ${advice}\n`,
     );
-    if (!problems.has(step)) {
-      const verb = { maintain: 'Maintaining', stop: 'Stopping', start: 'Starting' }[phase];
-      (options.json === true ? io.stderr : io.stdout).write(`${printable(`${verb} ${host}: ${args.join(' ')}`)}\n`);
-      problems.set(step, await (io.runProgram?.(args) ?? runFor(io, options, host, args)));
-    }
-    const change = { body: { step, problem: problems.get(step) ?? undefined }, read: operationDocumentSchema };
-    const policy = {
-      codes: ['E_BUSY', 'E_NO_QUORUM', 'E_STARTING', 'E_TIMEOUT', 'E_UNREACHABLE'],
-      timeoutMs: readTimeoutMs(options.timeout),
-    } as const;
-    const monitors = await withFallback(io, options, operation);
-    await retry(io, policy, () =>
-      withMonitor(io, monitors, (client) => client.change('POST', `/api/v1/operations/${id}/continue`, change)),
-    );
+    const verb = { maintain: 'Maintaining', stop: 'Stopping', start: 'Starting' }[phase];
+    (options.json === true ? io.stderr : io.stdout).write(`${printable(`${verb} ${host}: ${args.join(' ')}`)}\n`);
+    const keepReporting = (): void => {
+      cancelReport = timers.after(CLIENT_REPORT_MS, keepReporting);
+      // The command may be restarting the monitors.
+      report({ is_running: true }).catch(() => undefined);
+    };
+    let cancelReport = timers.after(CLIENT_REPORT_MS, keepReporting);
+    const problem = await (io.runProgram?.(args) ?? runFor(io, options, host, args)).finally(() => cancelReport());
+    await retry(io, policy, () => report({ problem: problem ?? undefined }));
   };
 }
 
