@@ -51,5 +51,6 @@ export type { WatchEffect } from './watching/watch-state.js';
 export { createWatch, leaveWatch, stepWatch } from './watching/watch.js';
 export { TRANSITIONS, type Transition } from './leader/transitions.js';
 export { previewOf, type Fate, type Loss, type Preview, type PreviewedChange } from './requests/preview.js';
+export { isResetBetween } from './requests/reset.js';
 export { PRIORITIES, beginsBurst, fenceDeadline, priorityOf, type Priority } from './scheduling/priority.js';
 export { create, inspect, renew, step, takeEffects, tick } from './core.js';

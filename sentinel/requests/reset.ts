@@ -32,6 +32,11 @@ const RESET_EPOCH_GAP = 100_000;
 /** A pending reset expires if it is not repeated within this time after its wait ends. */
 const FORGET_MS = 10_000;
 
+/** Whether a reset lies between two epochs of a group. The survivors may have missed writes that a majority had stored. */
+export function isResetBetween(earlier: number, later: number): boolean {
+  return later - earlier > RESET_EPOCH_GAP;
+}
+
 /** Returns an outcome instead if a reset is unnecessary or impossible. Has no side effects. */
 export function planReset(state: State): ResetPlan | Outcome {
   const { config, record } = state;

@@ -139,6 +139,11 @@ export class Cluster {
     return this.#register?.operations ?? '';
   }
 
+  /** That of the latest write to the register or the hosts. */
+  epoch(): number {
+    return this.#seen?.epoch ?? 0;
+  }
+
   access(): AccessPolicy {
     return this.#stored?.access ?? DEFAULT_POLICY;
   }

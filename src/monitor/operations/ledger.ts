@@ -4,11 +4,11 @@ import type { MonitorId } from '../../../sentinel/index.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Step, Work } from './kinds/kind.js';
 import { KINDS } from './kinds/index.js';
-import { decodeRecords, encodeRecords, type OperationRecord, type Situation } from './record.js';
+import { decodeRecords, encodeRecords, inEpoch, type OperationRecord, type Situation } from './record.js';
 
 export interface LedgerOptions {
   readonly self: MonitorId;
-  readonly cluster: Pick<Cluster, 'operations' | 'storeOperations' | 'snapshot' | 'hosts' | 'revision'>;
+  readonly cluster: Pick<Cluster, 'operations' | 'storeOperations' | 'snapshot' | 'hosts' | 'revision' | 'epoch'>;
   /** Undefined if this monitor does not run the group. */
   readonly votersOf: (group: string) => readonly MonitorId[] | undefined;
   readonly nowUnixMs: () => number;
@@ -17,7 +17,7 @@ export interface LedgerOptions {
 export class Ledger {
   readonly #options: LedgerOptions;
   readonly #steps = new WeakMap<object, readonly Step<object>[]>();
-  #decoded = { text: '', records: [] as readonly OperationRecord[] };
+  #decoded = { text: '', epoch: 0, records: [] as readonly OperationRecord[] };
 
   constructor(options: LedgerOptions) {
     this.#options = options;
@@ -25,8 +25,9 @@ export class Ledger {
 
   /** Oldest first. */
   records(): readonly OperationRecord[] {
-    const text = this.#options.cluster.operations();
-    if (text !== this.#decoded.text) this.#decoded = { text, records: decodeRecords(text) };
+    const [text, epoch] = [this.#options.cluster.operations(), this.#options.cluster.epoch()];
+    if (text !== this.#decoded.text || epoch !== this.#decoded.epoch)
+      this.#decoded = { text, epoch, records: decodeRecords(text).map((record) => inEpoch(record, epoch)) };
     return this.#decoded.records;
   }
 

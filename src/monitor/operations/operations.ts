@@ -143,7 +143,7 @@ export class Operations implements OperationControl {
     { owner, confirmed }: Pick<OperationRecord, 'owner' | 'confirmed'>,
     plan: Plan<object>,
   ) {
-    const { self, nowUnixMs, log } = this.#options;
+    const { self, cluster, nowUnixMs, log } = this.#options;
     const { kind, at = null, timeout = DEFAULT_TIMEOUT_SECONDS } = request;
     const identity = { kind, title: plan.title, owner, submittedUnixMs: nowUnixMs() };
     // A write whose outcome was unknown may have been completed by another leader.
@@ -154,6 +154,7 @@ export class Operations implements OperationControl {
       const record: OperationRecord = {
         ...identity,
         id: (this.#ledger.records().at(-1)?.id ?? 0) + 1,
+        epoch: cluster.epoch(),
         group: plan.group ?? null,
         args: { ...plan.args },
         confirmed,

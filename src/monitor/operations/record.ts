@@ -1,7 +1,7 @@
 // The record of an operation, which a majority of the hosts stores, and its transitions. All of this is pure.
 
 import * as z from 'zod/mini';
-import type { MonitorId } from '../../../sentinel/index.js';
+import { isResetBetween, type MonitorId } from '../../../sentinel/index.js';
 import { questionDigest } from '../../api/consent.js';
 import { hasEnded, lowered, OPERATION_STATES } from '../../api/operation.js';
 import { MAX_OPERATIONS_LENGTH } from '../../config/cluster/register.js';
@@ -24,6 +24,8 @@ const recordSchema = z.object({
   confirmed: z.union([z.literal(true), z.readonly(z.array(z.string()))]),
   timeoutMs: z.number(),
   submittedUnixMs: z.number(),
+  /** The cluster's epoch at that time. */
+  epoch: z.int(),
   scheduledUnixMs: z.nullable(z.number()),
   endedUnixMs: z.nullable(z.number()),
   state: z.enum(OPERATION_STATES),
@@ -65,6 +67,13 @@ export function encodeRecords(records: readonly OperationRecord[]): string {
     const text = JSON.stringify(kept.map((each) => ({ ...each, log: lines === 0 ? [] : each.log.slice(-lines) })));
     if (text.length <= MAX_OPERATIONS_LENGTH) return text;
   }
+}
+
+/** A reset cancels every operation, because the lost hosts may have cancelled or finished it already. */
+export function inEpoch(record: OperationRecord, epoch: number): OperationRecord {
+  if (hasEnded(record) || record.error !== null || !isResetBetween(record.epoch, epoch)) return record;
+  const hint = 'The lost hosts may have taken it further. See ts status, and repeat the command if necessary.';
+  return { ...record, error: { code: 'E_CANCELLED', message: 'cancelled by a reset of the cluster', hint } };
 }
 
 /** Short, because an operation on a thousand groups may have a loss in each. */

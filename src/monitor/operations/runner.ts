@@ -122,6 +122,8 @@ export class Runner {
     const { self, usable, nowUnixMs } = situation;
     const place = usable.indexOf(self);
     if (place < 0) return null;
+    const isIdle = record.state === 'scheduled' || commandOf(record, situation) !== undefined;
+    if (isIdle && record.error !== null) return transitions.stopped;
     if (record.state === 'scheduled') {
       const isDue = nowUnixMs >= (record.scheduledUnixMs ?? 0) + place * TICK_MS;
       return isDue && this.#begun(record, situation) !== null ? (...given) => this.#begun(...given) : null;
@@ -201,7 +203,8 @@ export class Runner {
       work,
       patienceMs: isUndo ? Number.POSITIVE_INFINITY : (step?.patienceMs ?? record.timeoutMs),
       signal: shift.control.signal,
-      hasQuorum: () => ledger.hasQuorum(),
+      // After a reset the quorum returns before the next tick can interrupt the step.
+      hasQuorum: () => ledger.hasQuorum() && !isBeingCancelled(ledger.find(record.id) ?? record),
       onProgress: () => this.#publish(),
     });
     shift.current = { record, attempt };

@@ -15,6 +15,7 @@ export function sampleRecord(changes: Partial<OperationRecord> = {}): OperationR
     confirmed: [],
     timeoutMs: 600_000,
     submittedUnixMs: NOW_UNIX_MS,
+    epoch: 1,
     scheduledUnixMs: null,
     endedUnixMs: null,
     state: 'running',

@@ -84,4 +84,24 @@ describe('an operation whose circumstances change after its plan @long', () => {
       /10\.0\.0\.2 is a member already[^]*always a master[^]*E_UNSAFE/,
     );
   });
+
+  it('does not come back with a reset on a host that has missed its cancellation', async () => {
+    await site.run(2, 'backup');
+    await schedule(3_600_000);
+    atStep('Trying the backup', () => site.host(1).kill());
+    await site.ts(2, 'restore', 'b1', '--yes', '--timeout', '10');
+    await site.waitForMaster(2, [2, 3]);
+    site.killHosts(2, 3);
+    await site.host(1).start();
+    await site.cluster.clock.sleep(10_000);
+    await site.run(1, 'reset-cluster', '--yes');
+    await site.cluster.clock.sleep(10_000);
+    const { operations } = (await site.cluster.get(1, '/api/v1/operations')) as OperationsDocument;
+    expect(operations.map(({ state, error }) => `${state}: ${error?.message}`)).to.deep.equal(
+      Array(2).fill('cancelled: cancelled by a reset of the cluster'),
+    );
+    expect(site.cluster.servers.write(site.server(1))?.lineage)
+      .to.be.a('string')
+      .and.not.include('restored');
+  });
 });
