@@ -211,6 +211,7 @@ export class Daemon {
       file: () => file.running().config,
       members: () => new Map([...this.#releases.unreleased(), ...this.#applier.members().servers]),
       isBusy: () => isBusy(this.#cores.liveness),
+      isReplacingData: (group) => this.#jobs.isReplacingData(group),
       relayOf: this.#relayOf,
       onFenceAttempt: (group, report) => this.#fenceListeners.forEach((listener) => listener(group, report)),
       onVirtualAddress: (group, { kind, text }) => {

@@ -26,6 +26,7 @@ import { withDependency } from './dependent-engine.js';
 import { AppError } from '../../platform/errors.js';
 import type { Environment } from '../host/environment.js';
 import { Guards } from './guards.js';
+import { BEING_REPLACED } from './server-action.js';
 import { AuditPace } from '../../engines/contract/audit-pace.js';
 import { releaseServer } from '../release/release-server.js';
 
@@ -39,6 +40,7 @@ export interface GroupDependencies {
   readonly lostAndFound: LostAndFound | null;
   /** Null if the group has no virtual addresses. */
   readonly mover: VirtualAddressMover | null;
+  readonly isReplacingData: () => boolean;
 }
 
 export interface WatchedDependencies {
@@ -53,6 +55,8 @@ export interface BuildGroupOptions extends Environment {
   readonly members: () => ReadonlyMap<string, readonly string[]>;
   /** Whether this monitor is behind with its work. */
   readonly isBusy: () => boolean;
+  /** Whether a job is replacing the data of the group's local server. */
+  readonly isReplacingData: (group: string) => boolean;
   readonly relayOf: (group: string) => Relay;
   readonly onFenceAttempt: (group: string, report: FenceAttempt) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
@@ -116,7 +120,8 @@ export class GroupBuilder {
       watchdogs,
     });
     const lostAndFound = kind.hasData ? lostAndFoundOf(this.#options, group, await this.#lostStore) : null;
-    return { engine, fencer, watchdogs, powerFence, mover, lostAndFound };
+    const isReplacingData = () => this.#options.isReplacingData(group.name);
+    return { engine, fencer, watchdogs, powerFence, mover, lostAndFound, isReplacingData };
   }
 
   /**
@@ -173,6 +178,7 @@ export class GroupBuilder {
     const { engineOf, resolver } = this.#options;
     const kind = engineOf(group.engine);
     if (kind.elects === 'servers') return { isDone: true, warning: null };
+    if (this.#options.isReplacingData(group.name)) return { isDone: false, reason: `${server} ${BEING_REPLACED}` };
     const home = this.#home(config, group);
     const engine = kind.open(group, { ...this.#caller(config), home });
     await engine.start?.();

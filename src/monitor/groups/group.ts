@@ -56,6 +56,8 @@ export interface GroupOptions extends CoreLoopOptions {
   readonly lostAndFound: LostAndFound | null;
   /** Null if the group has no virtual addresses. */
   readonly mover: VirtualAddressMover | null;
+  /** Whether a job is replacing the data of the local server. */
+  readonly isReplacingData?: () => boolean;
 }
 
 /** A led or watched group on this monitor. */
@@ -330,6 +332,7 @@ export class LedGroup implements Group {
       fencer,
       powerFence,
       lostAndFound,
+      isReplacingData: this.#options.isReplacingData?.() === true,
       fenceTimeoutMs: this.#state.config.actionTimeoutMs,
       onSaveProgress: (percent) => this.feed({ kind: 'saveProgress', server: effect.server, percent }),
     });

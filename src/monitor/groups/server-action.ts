@@ -14,11 +14,15 @@ export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly powerFence?: PowerFence | undefined;
   /** Null if a former master may rejoin immediately. */
   readonly lostAndFound: LostAndFound | null;
+  /** A job would destroy the writes that the local server accepted now. */
+  readonly isReplacingData: boolean;
   /** Timeout for fencing a server before its diverged writes are saved. */
   readonly fenceTimeoutMs: number;
   /** `percent` is null while the total size is unknown. */
   readonly onSaveProgress: (percent: number | null) => void;
 }
+
+export const BEING_REPLACED = 'is having its data replaced by a restore or a reinit';
 
 /** Never rejects. */
 export function actOnServer(
@@ -26,6 +30,8 @@ export function actOnServer(
   dependencies: ActionDependencies,
 ): Promise<ActionResult> {
   const { server, timeoutMs, fencer } = dependencies;
+  if (dependencies.isReplacingData && (effect.kind === 'promote' || effect.kind === 'unfence'))
+    return Promise.resolve({ isDone: false, reason: BEING_REPLACED });
   switch (effect.kind) {
     case 'promote':
       return promote(effect, dependencies);

@@ -140,6 +140,12 @@ export class Jobs implements JobRunner {
     return document;
   }
 
+  /** Whether a job is replacing the data of the local server. It may outlast its operation. */
+  isReplacingData(group: string): boolean {
+    const kind = this.#running.get(group)?.job.kind;
+    return kind === 'load' || kind === 'reinit';
+  }
+
   async find(id: string): Promise<JobDocument | undefined> {
     const started = this.#byId.get(id);
     if (started !== undefined)

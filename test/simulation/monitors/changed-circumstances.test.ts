@@ -104,4 +104,35 @@ describe('an operation whose circumstances change after its plan @long', () => {
       .to.be.a('string')
       .and.not.include('restored');
   });
+
+  /** Writes to every server that accepts it, for a minute. Returns the writes that the master lacks afterwards. */
+  async function lostWrites(): Promise<readonly unknown[]> {
+    const { clock, servers } = site.cluster;
+    const marks = [];
+    for (const untilMs = clock.nowMs() + 60_000; clock.nowMs() < untilMs; await clock.sleep(500))
+      marks.push(...servers.all().flatMap((server) => servers.write(server) ?? []));
+    const master = servers.all().find(({ isWritable }) => isWritable);
+    return marks.filter((mark) => master === undefined || !servers.has(master, mark));
+  }
+
+  it('keeps a server fenced whose load outlasts a forced cancellation', async () => {
+    await site.run(2, 'backup');
+    atStep('Loading the data', () => (site.cluster.servers.jobPhaseMs = 20_000));
+    void site.ts(2, 'restore', 'b1', '--yes');
+    await site.waitFor('the load', () => site.cluster.servers.jobPhaseMs > 300);
+    await site.cluster.clock.sleep(1000);
+    await site.run(2, 'operation', 'cancel', '1', '--force');
+    await site.cluster.clock.sleep(17_000);
+    expect([(await outcomeOf('end-restore')).state, site.server(1).isWritable]).to.deep.equal(['done', false]);
+    expect(await lostWrites()).to.deep.equal([]);
+    await site.settle();
+  });
+
+  it('does not promote a replica whose data is about to be discarded', async () => {
+    site.cluster.servers.jobPhaseMs = 10_000;
+    void site.ts(2, 'reinit', '10.0.0.2', '--yes');
+    await site.cluster.clock.sleep(1000);
+    site.cluster.servers.kill(site.server(1));
+    await site.waitForMaster(3, [2, 3]);
+  });
 });

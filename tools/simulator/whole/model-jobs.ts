@@ -9,15 +9,13 @@ import type { ConnectionOptions } from './server-connection.js';
 
 export const MODEL_JOBS: readonly Job['kind'][] = ['list', 'backup', 'prepare', 'save', 'load', 'reinit', 'restart'];
 
-const PHASE_MS = 300;
-
 export async function runModelJob(job: Job, id: ServerId, host: Omit<ConnectionOptions, 'server'>): Promise<JobResult> {
   const { owner, servers, clock } = host;
   const port = id.slice(id.indexOf(':'));
   if (job.kind === 'list')
     return { text: '', backups: servers.backups.flatMap((each) => (each.of.endsWith(port) ? each.backup : [])) };
   const phase = async (work: (server: ModelServer) => void): Promise<void> => {
-    await pause(owner, PHASE_MS);
+    await pause(owner, servers.jobPhaseMs);
     servers.replicate();
     const server = servers.find(id);
     if (server?.isRunning !== true) throw new Error(`${id} is not running`);

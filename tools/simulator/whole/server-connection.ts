@@ -93,6 +93,7 @@ export class ServerConnection {
       respond(server?.isUp === true ? server : null);
     };
     if (server?.isUp === true && server.isHung) server.backlog.push(run);
+    else if (server !== undefined && server.slowMs > 0) this.#options.clock.later(server.slowMs, run);
     else run();
   }
 

@@ -21,6 +21,8 @@ export class Servers {
   hasGate = false;
   /** What the engine says about any change of master. */
   cautions: readonly Caution[] = [];
+  /** How long each phase of a job takes. Its effect comes at the end. */
+  jobPhaseMs = 300;
   readonly #medium: Medium;
   readonly #servers = new Map<ServerId, ModelServer>();
   readonly #exitListeners = new Map<ServerId, Set<() => void>>();
