@@ -451,6 +451,7 @@ export class Daemon {
     return new ClusterController({
       cluster: this.#cluster,
       reports: this.#reports,
+      pendingOperations: () => this.#operations.pending(),
       credentials: this.#options.credentials,
       file: this.#options.file,
       resolver: this.addresses,

@@ -22,6 +22,7 @@ import type {
   HostFinding,
   RevisionRequest,
 } from '../../api/config.js';
+import { operationText, type OperationDocument } from '../../api/operation.js';
 import { upgradeProgress, type UpgradeDocument, type UpgradeHost } from '../../api/upgrade.js';
 import type { LinkFailure } from '../../net/peers/peer.js';
 import type { ClusterControl } from '../../api/supervisor.js';
@@ -109,6 +110,8 @@ export interface ClusterControllerOptions extends Resolving {
   readonly cluster: Cluster;
   readonly reports: HostReports;
   readonly local: Local;
+  /** The operations that have not ended. */
+  readonly pendingOperations: () => readonly OperationDocument[];
   readonly file: Pick<TrackedFile, 'loaded'>;
   readonly credentials: Pick<Credentials, 'publicKey' | 'unseal'>;
   readonly timers: Timers;
@@ -175,6 +178,7 @@ export class ClusterController implements ClusterControl {
     const isSame = isDeepStrictEqual([next.origins, next.permits], [current.origins, current.permits]);
     if (changes.length === 0 && isSame)
       return { ...unchanged, text: `Nothing to change: revision ${current.number} stays in force.` };
+    requireIdle(groupsMissing('after', changes), this.#options.pendingOperations());
     const warnings = requireConsent(await this.#consequencesOf(next, changes), request);
     if (request.isDryRun) return { ...unchanged, warnings, text: `This would become revision ${next.number}.` };
     const { servers } = this.#options.local.members();
@@ -528,6 +532,15 @@ const BLOCKING: readonly HostFinding['kind'][] = [
   'limit-too-low',
   'restart-pending',
 ];
+
+/** An operation could not undo its work in a group that is gone, and would take a later group of that name for its own. */
+function requireIdle(removed: readonly string[], operations: readonly OperationDocument[]): void {
+  const operation = operations.find(({ group }) => group !== null && removed.includes(group));
+  if (operation === undefined) return;
+  throw new AppError('E_LOCKED', `${operation.group} cannot be removed before ${operationText(operation)} has ended`, {
+    hint: `Nothing was changed. To stop it: ts operation cancel ${operation.id}`,
+  });
+}
 
 function leftoverText(group: string): string {
   return `The hosts release the servers of ${group}, which no longer fail over. To see the result, run: ts release --group ${group}`;

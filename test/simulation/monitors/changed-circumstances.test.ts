@@ -135,4 +135,11 @@ describe('an operation whose circumstances change after its plan @long', () => {
     site.cluster.servers.kill(site.server(1));
     await site.waitForMaster(3, [2, 3]);
   });
+
+  it('keeps its group from being removed', async () => {
+    await schedule(3_600_000);
+    expect((await site.ts(2, 'release', '--yes', '--force')).stderr).to.match(/E_LOCKED[^]*ts operation cancel 1/);
+    await site.run(2, 'operation', 'cancel', '1');
+    await site.run(2, 'release', '--yes');
+  });
 });
