@@ -142,4 +142,21 @@ describe('an operation whose circumstances change after its plan @long', () => {
     await site.run(2, 'operation', 'cancel', '1');
     await site.run(2, 'release', '--yes');
   });
+
+  it('does not switch over to a drained host that is the last resort', async () => {
+    await schedule(20_000);
+    await site.run(2, 'drain', '10.0.0.2');
+    await site.run(2, 'config', 'set', 'never_promote', '[10.0.0.3]', '--force');
+    expect((await site.ts(2, 'restart')).stderr).to.include('10.0.0.2:6379 is on a drained host');
+    expect((await outcomeOf('switchover')).error?.message).to.include('drained');
+    expect(await site.masterOf(2)).to.equal(1);
+  });
+
+  it('lets the group fail over if the host of the master is lost in its restart', async () => {
+    site.cluster.servers.jobPhaseMs = 3000;
+    void site.ts(2, 'restart', '10.0.0.1', '--in-place', '--yes');
+    await site.waitForNote(2, 'restart of the master');
+    site.killHosts(1);
+    await site.waitFor('a new master', () => site.server(2).isWritable || site.server(3).isWritable, 20_000);
+  });
 });

@@ -1,7 +1,8 @@
 // What the steps of several kinds of operations have in common.
 
 import * as z from 'zod/mini';
-import { serverId, type Change, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
+import { hostOf, serverId, type Change, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
+import { isDrained } from '../../../api/group-status.js';
 import type { JobDocument, JobRequest } from '../../../api/job.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
@@ -46,8 +47,20 @@ export async function change(context: Context, group: string, request: Change): 
 
 /** Like `change`, for one that may move the master. What a switchover loses may have changed since the plan. */
 export async function switchOver(context: Context, group: string, request: PreviewedChange): Promise<string> {
+  requireUndrained(context, group, request);
   await context.judge(group, request);
   return change(context, group, request);
+}
+
+/** A failover uses a drained host as its last resort. An operation must not, because that host may be restarting. */
+export function requireUndrained({ supervisor, snapshotOf }: Services, group: string, request: PreviewedChange): void {
+  const [preview, snapshot] = [supervisor.preview(group, request), snapshotOf(group)];
+  if (preview.kind !== 'switchover') return;
+  const host = hostOf(preview.master);
+  if (snapshot.monitors.some(({ monitor }) => hostOf(monitor) === host && isDrained(snapshot, monitor))) {
+    const hint = `${group} was not switched over. When that maintenance is finished: ts undrain ${host}`;
+    throw new AppError('E_NOT_OWNER', `the successor ${preview.master} is on a drained host`, { hint });
+  }
 }
 
 interface JobOptions {
@@ -77,7 +90,12 @@ export async function runJob(
 }
 
 /** Waits until this host's server is in service according to a probe after now, so that no earlier status counts. */
-export async function awaitLocalServer(context: Context, group: string, id: ServerId): Promise<void> {
+export async function awaitLocalServer(
+  context: Context,
+  group: string,
+  id: ServerId,
+  patienceMs?: number,
+): Promise<void> {
   const { host, timers, waitFor, snapshotOf } = context;
   const sinceMs = timers.nowMs();
   host.probeNow(group);
@@ -87,7 +105,7 @@ export async function awaitLocalServer(context: Context, group: string, id: Serv
     if (!isInService(server)) return `${server.server} ${server.status.text}`;
     const isFresh = own.answeredAgoMs !== null && own.answeredAgoMs + PROBE_IN_FLIGHT_MS < timers.nowMs() - sinceMs;
     return isFresh && (own.role === 'master' || own.isLinked) ? null : `${server.server} has not reported yet`;
-  });
+  }, patienceMs);
 }
 
 /** A status from before a restore or a restart does not count, if the master's data has had a new lineage since. */

@@ -17,6 +17,7 @@ import {
   change,
   placeOf,
   placeSchema,
+  requireUndrained,
   runJob,
   type Context,
   type Place,
@@ -65,6 +66,8 @@ const argsSchema = z.object({
 type Args = z.output<typeof argsSchema>;
 
 const PAUSE = { forMs: 300_000, reason: 'restart of the master' };
+/** How long failovers stay paused for a master whose host does not respond. */
+const ABSENCE_MS = 5000;
 const STOPPED = 'No further server was restarted. Correct the cause, and repeat the command.';
 
 export const RESTART = defineKind<Args>({
@@ -80,6 +83,7 @@ export const RESTART = defineKind<Args>({
     const [[master = null], replicas] = [places(true), places(false)];
     for (const { monitor } of [...places(true), ...replicas]) await checkRestart(services, monitor, { group, force });
     const forecast = master === null || isInPlace ? null : forecastSwitchover(services, group);
+    if (forecast !== null) requireUndrained(services, group, PLANNED);
     const inPlace =
       master === null ? [] : await lossesIn(services.supervisor, group, { from: null, to: master.server });
     const losses = forecast === null ? inPlace : await switchoverLosses(services.supervisor, group, PLANNED);
@@ -182,7 +186,7 @@ function masterSteps({ group, replicas, canSwitch, force, waiting }: Args, maste
     const pause = { ...PAUSE, untilUnixMs: context.nowUnixMs() + PAUSE.forMs };
     await context.retry(async () => pauseIn(context) ?? change(context, group, { kind: 'pause', pause }), BRIEF_MS);
     await runJob(context, group, { kind: 'restart', force });
-    await awaitLocalServer(context, group, master.server);
+    await awaitLocalServer(context, group, master.server, PAUSE.forMs);
   };
   const common = { hosts: [master.monitor], leaves: STOPPED };
   const inPlace = { ...common, isSkipped: !isInPlace, undo: resume };
@@ -194,7 +198,7 @@ function masterSteps({ group, replicas, canSwitch, force, waiting }: Args, maste
       run: (context) =>
         switchAway(context, group, master.server).then(() => awaitLocalServer(context, group, master.server)),
     },
-    { ...inPlace, title: `Restarting ${master.server}`, run: restart, patienceMs: PAUSE.forMs },
+    { ...inPlace, title: `Restarting ${master.server}`, run: restart, patienceMs: ABSENCE_MS },
     { ...inPlace, ...resume },
     {
       title: `Waiting for the replicas of ${group}`,

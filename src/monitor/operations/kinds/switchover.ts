@@ -1,8 +1,7 @@
 // A switchover at a given time, and the return of a failed master in a group with `rejoin: manual`.
 
 import * as z from 'zod/mini';
-import { hostOf, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
-import { isOn } from '../../../api/member-changes.js';
+import type { PreviewedChange, ServerId } from '../../../../sentinel/index.js';
 import { AppError } from '../../../platform/errors.js';
 import { serverSchema } from '../../../platform/values/schemas.js';
 import { zonedTime } from '../../../platform/values/times.js';
@@ -66,10 +65,7 @@ export const SWITCHOVER = defineKind({
       async run(context) {
         const { notes, master } = context.documentOf(group);
         // Nobody watches this switchover, so it yields to what an operator has said since.
-        const obstacle = notes.find(
-          ({ kind, monitor }) =>
-            kind === 'paused' || (kind === 'host-drained' && to !== null && isOn(hostOf(to), String(monitor))),
-        );
+        const obstacle = notes.find(({ kind }) => kind === 'paused');
         if (obstacle !== undefined) throw new AppError('E_CONFLICT', obstacle.text);
         if (to === null && context.snapshotOf(group).master !== from)
           return context.say(`${master} has replaced ${from} already.`);
@@ -88,7 +84,7 @@ export const SWITCHOVER = defineKind({
           context.say(await context.retry(() => switchOver(context, group, orderWith(context, group, to)), BRIEF_MS));
         else if (from !== null) await switchAway(context, group, from);
       },
-      leaves: 'The master may have moved: see ts show server.',
+      leaves: 'See ts show server for the present master.',
     },
   ],
 });
