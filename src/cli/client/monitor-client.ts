@@ -43,6 +43,9 @@ export interface MonitorClientOptions {
   readonly isBulk?: boolean;
 }
 
+/** An error that a monitor has sent, rather than a failure to reach it. */
+export class Refusal extends AppError {}
+
 /** Half of what a monitor allows one sender. */
 const BULK_CONNECTIONS = 32;
 const BULK_READ_TIMEOUT_MS = 10_000;
@@ -107,7 +110,7 @@ function parseResponse<T>({ status, text }: HttpResponse, read: z.ZodMiniType<T>
   if (status >= 200 && status < 300) return validate(content, read);
   const { error } = validate(content, errorDocumentSchema);
   const code = ERROR_CODES.find((known) => known === error.code) ?? 'E_BAD_ANSWER';
-  throw new AppError(code, error.message, { hint: error.hint });
+  throw new Refusal(code, error.message, { hint: error.hint });
 }
 
 function validate<T>(content: unknown, schema: z.ZodMiniType<T>): T {

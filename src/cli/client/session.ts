@@ -13,7 +13,7 @@ import {
 } from './host-config.js';
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
-import { createMonitorClient, type MonitorClient, type MonitorClientOptions } from './monitor-client.js';
+import { createMonitorClient, Refusal, type MonitorClient, type MonitorClientOptions } from './monitor-client.js';
 import { operatorName, readKey, type Operator } from './operator.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
@@ -37,8 +37,8 @@ export interface ChangeOptions extends ShowOptions {
 }
 
 /**
- * Tries `run` on each monitor in turn. A refusal is final unless the monitor is starting, or not a member of the group.
- * If all fail, rejects with E_UNREACHABLE and the reason for each.
+ * Tries `run` on each monitor in turn. A refusal is final unless the monitor is starting, is not a member of the group, or
+ * cannot reach another. If none responds, rejects with E_UNREACHABLE and the reason for each.
  */
 export async function withMonitor<T>(
   io: Io,
@@ -61,7 +61,7 @@ export async function withMonitor<T>(
       return await run(client);
     } catch (error) {
       if (!shouldTryNext(error)) throw error;
-      if (error.code === 'E_NOT_MEMBER' || error.code === 'E_STARTING') refusal = error;
+      if (error instanceof Refusal || error.code === 'E_NOT_MEMBER') refusal = error;
       failures.push(`  ${joinAddress(monitor.host, monitor.port)}  ${error.message}`);
     } finally {
       client.close();

@@ -146,7 +146,9 @@ export class Runner {
     if (ready.length > 0) return null;
     if (record.state === 'undoing') return able.length === 0 ? transitions.abandoned : null;
     const isOver = record.error !== null || able.length === 0 || unattendedMs >= (step?.patienceMs ?? record.timeoutMs);
-    const error = new AppError('E_UNREACHABLE', absenceText(record), { hint: 'See ts status.' });
+    const error = new AppError('E_UNREACHABLE', able.length === 0 ? REMOVED_HOST : absenceText(record), {
+      hint: 'See ts status.',
+    });
     return isOver ? (latest, now) => transitions.failed(latest, error, now) : null;
   }
 
@@ -261,6 +263,7 @@ export class Runner {
   }
 }
 
+const REMOVED_HOST = 'the host that must run this step is no longer in the cluster';
 export const ABSENT_CLIENT = 'its ts rolling has stopped reporting';
 
 export function absenceText({ coordinator }: OperationRecord): string {

@@ -76,7 +76,10 @@ export class PeerChannel {
     return async (host, request, timeoutMs = procedure.timeoutMs) => {
       if (host === self) return handle(request);
       const response = await this.#call(host, { name: procedure.name, request }, timeoutMs);
-      if (response === null) throw new AppError('E_UNREACHABLE', `the monitor on ${hostOf(host)} is unreachable`);
+      if (response === null) {
+        const hint = `Start it, and repeat the command. If the host is lost for good: ts remove host ${hostOf(host)}`;
+        throw new AppError('E_UNREACHABLE', `the monitor on ${hostOf(host)} is unreachable`, { hint });
+      }
       if (response.error !== undefined) throw new AppError(response.error.code, response.error.message, response.error);
       const { success, data } = procedure.reply.safeParse(response.reply);
       if (success) return data;

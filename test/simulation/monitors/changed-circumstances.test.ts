@@ -159,4 +159,17 @@ describe('an operation whose circumstances change after its plan @long', () => {
     site.killHosts(1);
     await site.waitFor('a new master', () => site.server(2).isWritable || site.server(3).isWritable, 20_000);
   });
+
+  it('names the host that is missing, and not the monitor that has answered', async () => {
+    site.killHosts(3);
+    expect((await site.ts(2, 'undrain', '10.0.0.3', '--force')).stderr).to.match(
+      /^ts: the monitor on 10\.0\.0\.3 is unreachable[^]*ts remove host 10\.0\.0\.3/,
+    );
+  });
+
+  it('is refused if no host could be drained', async () => {
+    await site.run(2, 'remove', 'host', '10.0.0.3', '--force');
+    await site.settle([1, 2]);
+    expect((await site.ts(2, 'rolling', '--dry-run', 'restart', '{host}')).stderr).to.include('E_UNSAFE');
+  });
 });

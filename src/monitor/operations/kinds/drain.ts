@@ -106,7 +106,7 @@ export async function lossesOf(services: Services, groups: readonly string[], mo
   return losses.flat();
 }
 
-async function requireDrainable({ remote, timers }: Services, monitor: MonitorId): Promise<HostDocument> {
+export async function requireDrainable({ remote, timers }: Services, monitor: MonitorId): Promise<HostDocument> {
   const untilMs = timers.nowMs() + PATIENCE_MS.before;
   for (;;) {
     const found = await remote.checkHost(monitor, null);

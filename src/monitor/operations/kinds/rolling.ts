@@ -12,7 +12,7 @@ import { drainText } from '../../../texts/maintenance-text.js';
 import { defineKind, type Step, type Submitted } from './kind.js';
 import type { Services } from './parts.js';
 import { monitorsSchema, type Context } from './actions.js';
-import { drainStep, lossesOf, mannerOf, mannerSchema, undrainGroups } from './drain.js';
+import { drainStep, lossesOf, mannerOf, mannerSchema, requireDrainable, undrainGroups } from './drain.js';
 import { spreadStep } from './rebalance.js';
 
 const argsSchema = z.extend(mannerSchema, {
@@ -40,6 +40,7 @@ export const ROLLING = defineKind<Args>({
     if (isFullStop) requirePaused(groups);
     // The host where the earlier run stopped may be unhealthy, and the command may be what repairs it.
     if (!isTakeover) await requireHealthy(services, isFullStop);
+    for (const host of isTakeover || isFullStop ? [] : hosts.slice(0, 1)) await requireDrainable(services, host);
     const manner = mannerOf({ ...request, owner, reason: 'rolling maintenance' });
     const names = services.supervisor.groupNames();
     return {
