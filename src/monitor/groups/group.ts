@@ -320,6 +320,7 @@ export class LedGroup implements Group {
     const { fencer, powerFence, lostAndFound, timers } = this.#options;
     fencer.require(requiredReplicas(this.#state), waivedReplicas(this.#state));
     const epoch = this.#state.record.promised;
+    const isLocal = hostOf(effect.server) === hostOf(this.#state.config.self);
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
@@ -332,7 +333,7 @@ export class LedGroup implements Group {
       fencer,
       powerFence,
       lostAndFound,
-      isReplacingData: this.#options.isReplacingData?.() === true,
+      isReplacingData: isLocal && this.#options.isReplacingData?.() === true,
       fenceTimeoutMs: this.#state.config.actionTimeoutMs,
       onSaveProgress: (percent) => this.feed({ kind: 'saveProgress', server: effect.server, percent }),
     });

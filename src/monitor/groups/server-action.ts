@@ -14,7 +14,7 @@ export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly powerFence?: PowerFence | undefined;
   /** Null if a former master may rejoin immediately. */
   readonly lostAndFound: LostAndFound | null;
-  /** A job would destroy the writes that the local server accepted now. */
+  /** A job would destroy the writes that the server accepted now. */
   readonly isReplacingData: boolean;
   /** Timeout for fencing a server before its diverged writes are saved. */
   readonly fenceTimeoutMs: number;

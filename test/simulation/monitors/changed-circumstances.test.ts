@@ -147,7 +147,7 @@ describe('an operation whose circumstances change after its plan @long', () => {
     await schedule(20_000);
     await site.run(2, 'drain', '10.0.0.2');
     await site.run(2, 'config', 'set', 'never_promote', '[10.0.0.3]', '--force');
-    expect((await site.ts(2, 'restart')).stderr).to.include('10.0.0.2:6379 is on a drained host');
+    expect((await site.ts(2, 'restart', '10.0.0.1')).stderr).to.include('10.0.0.2:6379 is on a drained host');
     expect((await outcomeOf('switchover')).error?.message).to.include('drained');
     expect(await site.masterOf(2)).to.equal(1);
   });
