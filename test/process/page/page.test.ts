@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import { questionDigest } from '../../../src/api/consent.js';
+import { requireConsent } from '../../../src/monitor/cluster/consequences.js';
 import type { Browser, Page } from 'playwright-core';
 import { generateKey } from '../../../src/api/signature.js';
 import { keyText } from '../../../src/api/signed-request.js';
@@ -155,6 +157,22 @@ describe('the live page', () => {
     const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
     expect(bed.reception.entries.at(-1)).to.include({ user: 'alice', outcome: 'done' });
+  });
+
+  it('shows what a switchover would lose, and confirms only that', async () => {
+    const [asked, loss] = [[] as unknown[], 'telemetry: the slot cdc is lost'];
+    bed.supervisor.judgeSwitchover = async (_group, _change, consent) => {
+      asked.push(consent.confirmation);
+      requireConsent({ risks: [], losses: [loss] }, consent);
+    };
+    await open();
+    await page.click('summary');
+    await page.click('text=Switch over to 10.0.0.6');
+    await logIn('correct horse battery');
+    await page.waitForSelector(`text=Nothing was changed yet. ${loss}`);
+    await page.click('text=Accept the loss');
+    await page.waitForSelector('text=/^. Done:/');
+    expect(asked).to.deep.equal([false, questionDigest(loss)]);
   });
 
   it('asks for a key if anonymous reads are denied, acts under its name, and asks again when it is revoked', async () => {

@@ -13,11 +13,12 @@ export function ActionDialog({ action, onClose }: { action: Action; onClose: () 
   const [login, setLogin] = useContext(LoginContext);
   const [isPending, setPending] = useState(false);
   const [outcome, setOutcome] = useState<Outcome<DoneDocument> | null>(null);
+  const yes = outcome?.isDone === false ? outcome.yes : undefined;
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const entered = login ?? loginIn(form);
-    const body = action.needsReason ? { ...action.body, reason: textOf(form, 'reason') } : action.body;
+    const body = action.needsReason ? { ...action.body, reason: textOf(form, 'reason') } : { ...action.body, yes };
     setPending(true);
     const result = await sendChange({ ...action, body }, entered);
     setPending(false);
@@ -44,7 +45,7 @@ export function ActionDialog({ action, onClose }: { action: Action; onClose: () 
         </button>
         {outcome?.isDone !== true && (
           <button class="primary" disabled={isPending}>
-            {action.title}
+            {yes === undefined ? action.title : 'Accept the loss'}
           </button>
         )}
       </form>
@@ -78,6 +79,8 @@ function LoggedIn({ login, onLogout }: { login: Login; onLogout: () => void }) {
 
 function Result({ outcome }: { outcome: Outcome<DoneDocument> }) {
   if (outcome.isDone) return <Message severity="ok" text={`Done: ${outcome.document.text}`} />;
+  if (outcome.yes !== undefined)
+    return <Message severity="warning" text={`Nothing was changed yet. ${outcome.text}`} />;
   if (outcome.code !== null) return <Message severity="critical" text={`Failed: ${outcome.text}`} />;
   return (
     <Message

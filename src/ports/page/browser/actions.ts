@@ -37,7 +37,7 @@ function switchOver(server: string, group: GroupDocument): Action {
     command: `ts switchover ${server} --group ${group.group}`,
     method: 'PUT',
     path: pathOf(group, 'order'),
-    body: { order, yes: true },
+    body: { order },
   };
 }
 
@@ -48,7 +48,7 @@ function failOver(group: GroupDocument): Action {
     command: `ts failover --group ${group.group}`,
     method: 'POST',
     path: pathOf(group, 'failover'),
-    body: { yes: true },
+    body: {},
   };
 }
 

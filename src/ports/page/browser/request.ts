@@ -18,8 +18,8 @@ import type { Action } from './actions.js';
 
 export type Outcome<T> =
   | { readonly isDone: true; readonly document: T }
-  /** `code` is null if the monitor did not respond. */
-  | { readonly isDone: false; readonly code: string | null; readonly text: string };
+  /** `code` is null if the monitor did not respond. With `yes` in its body, the request confirms what `text` lists. */
+  | { readonly isDone: false; readonly code: string | null; readonly text: string; readonly yes?: string };
 
 /** Kept only in the page's memory. */
 export interface Login {
@@ -39,6 +39,7 @@ async function fetchDocument<T extends object>(path: string, request: RequestIni
     const document = parseDocument<T | ErrorDocument>(await response.text());
     if (!('error' in document)) return { isDone: true, document };
     const { code, message, hint } = document.error;
+    if (code === 'E_UNCONFIRMED') return { isDone: false, code, text: message, yes: digestOf(message) };
     return { isDone: false, code, text: `${message}. ${hint}` };
   } catch {
     return { isDone: false, code: null, text: 'the monitor did not respond' };
@@ -96,7 +97,7 @@ async function sign({ method, path, body }: Call, login: Login): Promise<Outcome
   const outcome = await fetchDocument<NonceDocument>('/api/v1/nonce');
   if (!outcome.isDone) return outcome;
   const { nonce } = outcome.document;
-  const digest = bytesToHex(sha256(utf8ToBytes(body ?? '')));
+  const digest = digestOf(body ?? '');
   const request = { method, path, monitor: document.body.dataset['monitor'] ?? '', nonce, user: nameOf(login), digest };
   try {
     return { isDone: true, document: await headerOf(request, login.secret) };
@@ -107,6 +108,10 @@ async function sign({ method, path, body }: Call, login: Login): Promise<Outcome
       text: 'this browser cannot sign with Ed25519. Update it, or use ts.',
     };
   }
+}
+
+function digestOf(text: string): string {
+  return bytesToHex(sha256(utf8ToBytes(text)));
 }
 
 async function headerOf(unnamed: SignedRequest, secret: string): Promise<string> {

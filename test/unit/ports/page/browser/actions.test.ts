@@ -32,7 +32,7 @@ describe('the actions on the page', () => {
 
   it('have an equivalent ts command', () => {
     const action = actionOf(/^Switch over to 10.0.0.7/);
-    expect(action.body).to.deep.equal({ order: ['10.0.0.7', '10.0.0.5', '10.0.0.6'], yes: true });
+    expect(action.body).to.deep.equal({ order: ['10.0.0.7', '10.0.0.5', '10.0.0.6'] });
     expect(action.command).to.equal('ts switchover 10.0.0.7 --group telemetry');
   });
 
