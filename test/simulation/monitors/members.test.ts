@@ -71,3 +71,37 @@ describe('the members of a group', () => {
     await site.settle([1, 3, 4, 5]);
   });
 });
+
+describe('a replacement', () => {
+  let site: SimulatedSite;
+  beforeEach(async () => {
+    site = await openSite(4);
+    await site.form([1, 2, 3]);
+    site.startSpareServer(4);
+    await site.startMonitor(4, [1, 2, 3, 4]);
+  });
+  explainFailure(() => site);
+  afterEach(() => site.close());
+
+  const votersOf = async (n: number) => (await site.document(n)).monitors.map(({ monitor }) => monitor.split(':')[0]);
+  async function joinAsArbiter(): Promise<void> {
+    await site.run(1, 'add', 'host', '10.0.0.4');
+    await site.run(1, 'remove', 'host', '10.0.0.4', '--group', 'telemetry');
+  }
+
+  for (const line of ['replace host 10.0.0.3 10.0.0.4']) {
+    it(`of a lost host keeps the quorum if the new host fails during its copy: ${line} @long`, async () => {
+      if (line.startsWith('add')) await joinAsArbiter();
+      site.killHosts(3);
+      await site.cluster.clock.sleep(8000);
+      site.server(1).syncMs = 30_000;
+      void site.ts(1, ...line.split(' '));
+      await site.waitFor('the new voter', async () => (await votersOf(1)).includes('10.0.0.4'));
+      await site.cluster.clock.sleep(2000);
+      site.killHosts(4);
+      await site.cluster.clock.sleep(10_000);
+      expect([await votersOf(1), site.server(1).isWritable]).to.deep.equal([site.addresses(1, 2, 4), true]);
+      expect((await site.configuration(1)).has_quorum).to.equal(true);
+    });
+  }
+});

@@ -26,7 +26,7 @@ export const COMMANDS: readonly Command[] = [
   { line: 'release --group cache --yes', steps: 2 },
   { line: 'add host 10.0.0.4', steps: 2 },
   { line: 'remove host 10.0.0.3 --force', steps: 2 },
-  { line: 'replace host 10.0.0.3 10.0.0.4 --timeout 60', steps: 2 },
+  { line: 'replace host 10.0.0.3 10.0.0.4 --timeout 60', steps: 3 },
   { line: 'switchover 10.0.0.2 --group telemetry', steps: 0 },
   { line: 'config set down_after 3s --group telemetry', steps: 0 },
   { line: 'pause --for 1m --reason maintenance', steps: 0 },

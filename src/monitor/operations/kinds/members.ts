@@ -44,6 +44,15 @@ const MEMBERS: Pick<KindDefinition<Args>, 'role' | 'args' | 'steps'> = {
         isSkipped: args.group !== null,
         run: (context) => changeHosts(context, args),
       },
+      {
+        title: `Copying the data to ${args.added}`,
+        hosts: args.hosts,
+        isSkipped: args.added === null || args.leaving === null,
+        async run(context) {
+          for (const group of namesOf(context, args)) await awaitNewcomer(context, group, args);
+        },
+        leaves: 'The host has been replaced, and the copy continues.',
+      },
     ];
   },
 };
@@ -189,7 +198,8 @@ function describe(group: GroupDocument, wanted: Wanted): string | null {
     addition && (addition.host === undefined ? `add arbiter ${addition.arbiter}` : `add host ${addition.host}`);
   const isKnown = wanted.added !== null && isMember(group, parseAddress(wanted.added).host);
   if (removal === null) return adding && isKnown ? `${adding}, which is already a member` : adding;
-  return adding === null ? `remove ${removal}` : `${adding} and, once it has synced, remove ${removal}`;
+  const then = isLost(group, parseAddress(removal).host) ? 'and' : 'and, once it has synced,';
+  return adding === null ? `remove ${removal}` : `${adding} ${then} remove ${removal}`;
 }
 
 /** An arbiter replaces an arbiter, and a server takes its predecessor's rank in the order. */
@@ -217,9 +227,13 @@ function watchedChange(group: GroupDocument, { group: selected, added, isArbiter
   return { added: server, removed, joinsCluster: selected === null };
 }
 
+function namesOf({ supervisor }: Services, { group }: Args): readonly string[] {
+  return group === null ? supervisor.groupNames() : [group];
+}
+
 async function changeGroups(context: Context, args: Args): Promise<void> {
-  const { supervisor, documentOf, retry, say } = context;
-  for (const name of args.group === null ? supervisor.groupNames() : [args.group]) {
+  const { documentOf, retry, say } = context;
+  for (const name of namesOf(context, args)) {
     const group = await retry(() => documentOf(name));
     const texts = isWatched(group)
       ? await changeWatched(context, group, watchedChange(group, args))
@@ -230,17 +244,32 @@ async function changeGroups(context: Context, args: Args): Promise<void> {
 
 /** The removal of a replaced host needs no judgement: the group ends as redundant as it began. */
 async function changeLed(context: Context, document: GroupDocument, args: Args): Promise<readonly string[]> {
-  const { snapshotOf, documentOf, retry, waitFor } = context;
+  const { snapshotOf, retry } = context;
   const [{ group }, { addition, removal }] = [document, ledChange(document, args)];
   const added =
     addition && (await retry(() => change(context, group, addChange(addition, snapshotOf(group))), PATIENCE_MS));
   if (removal === null) return added === null ? [] : [added];
-  const newHost = args.added && parseAddress(args.added).host;
-  await waitFor(() => {
-    const late = documentOf(group).servers.find(({ host, is_ok }) => host === newHost && !is_ok);
+  await awaitNewcomer(context, group, args, parseAddress(removal).host);
+  return [await retry(() => change(context, group, removeChange(removal, snapshotOf(group))), PATIENCE_MS)];
+}
+
+/** Waits until the new server of a led group has synced, or until the host that it replaces is lost. */
+function awaitNewcomer(context: Context, group: string, { added }: Args, replaced?: string): Promise<void> {
+  const newHost = added && parseAddress(added).host;
+  return context.waitFor(() => {
+    const document = context.documentOf(group);
+    if (isWatched(document) || (replaced !== undefined && isLost(document, replaced))) return null;
+    const late = document.servers.find(({ host, is_ok }) => host === newHost && !is_ok);
     return late === undefined ? null : `${late.server} is not ready: ${late.status.text}`;
   });
-  return [await retry(() => change(context, group, removeChange(removal, snapshotOf(group))), PATIENCE_MS)];
+}
+
+/** Such a host is removed as soon as its replacement votes. Until then the majority would need that replacement too. */
+export function isLost({ servers, monitors }: GroupDocument, host: string): boolean {
+  return (
+    servers.every((server) => server.host !== host || server.status.kind === 'down') &&
+    monitors.every(({ monitor, is_live }) => !is_live || !isOn(host, monitor))
+  );
 }
 
 async function changeHosts({ supervisor, retry, say }: Context, { added, leaving }: Args): Promise<void> {
