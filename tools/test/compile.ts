@@ -15,6 +15,13 @@ export interface Compiled {
   readonly remove: () => void;
 }
 
+/** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
+export const V8_FLAGS = [
+  '--min-semi-space-size=16',
+  '--max-inlined-bytecode-size-cumulative=200',
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
+];
+
 /** `files` are absolute, or relative to the root of the checkout. Rejects after it has printed a syntax error. */
 export async function compile(files: readonly string[]): Promise<Compiled> {
   // The modules stay in the checkout, where Node finds the npm packages.

@@ -18,7 +18,7 @@ import { z } from 'zod';
 import { toError } from '../../src/platform/errors.js';
 import { usableProcessors } from '../processors.js';
 import { ROOT } from '../root.js';
-import { compile, type Compiled } from './compile.js';
+import { compile, V8_FLAGS, type Compiled } from './compile.js';
 import { launch, type LaunchOptions } from './launch.js';
 import { Pool, type Started } from './side-by-side.js';
 import { isSideBySide, type CommandLine, type Mode } from './suites.js';
@@ -80,12 +80,6 @@ const PLUGIN = 'tools/test/mocha-plugin.ts';
 const ISOLATE = 'tools/test/isolate.sh';
 /** An unhandled rejection ends a monitor. Mocha ignores one, unless Node raises it as an uncaught exception. */
 const NODE_FLAGS = ['--enable-source-maps', '--unhandled-rejections=strict'];
-/** With its defaults, V8 spends more time on optimizing the simulator than a test spends in it. */
-const V8_FLAGS = [
-  '--min-semi-space-size=16',
-  '--max-inlined-bytecode-size-cumulative=200',
-  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
-];
 const NOTHING: Tally = { passed: 0, failures: [], skipped: 0, files: [] };
 
 type Result = Required<WorkResult>;

@@ -4,7 +4,7 @@ import { fork } from 'node:child_process';
 import type { Io } from '../../../src/cli/terminal/io.js';
 import { renderJson } from '../../../src/cli/terminal/json-output.js';
 import { EXIT } from '../../../src/platform/errors.js';
-import { compile } from '../../test/compile.js';
+import { compile, V8_FLAGS } from '../../test/compile.js';
 import { runKernel } from '../kernel/kernel-world.js';
 import type { Order } from '../whole/worker.js';
 import { renderProgress } from './report.js';
@@ -64,7 +64,7 @@ async function runInProcesses<Count extends string>(
 ): Promise<number> {
   const { moduleOf, remove } = await compile([WORKER]);
   const workers = Array.from({ length: Math.min(simulation.jobs, simulation.seeds) }, () =>
-    fork(moduleOf(WORKER), { execArgv: [] }),
+    fork(moduleOf(WORKER), { execArgv: V8_FLAGS }),
   );
   const runners = workers.map(
     (worker): Runner<Count> =>
