@@ -1,3 +1,7 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { redisBackupTool } from '../../../src/engines/redis/backup/backup-tool.js';
 import { redisKind } from '../../../src/engines/redis/redis-kind.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';
@@ -5,13 +9,16 @@ import { startRedis, stopAllRedis, freshRedis, type RedisProcess } from '../../k
 import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
 import { throughLocalMonitor } from '../../kit/contract/through-local-monitor.js';
 import { describeContracts } from '../../kit/contract/contracts.js';
+import { describeJobs, UNCONTROLLED } from '../../kit/contract/job-contract.js';
+
+const SETTINGS = {
+  auth: null,
+  tls: null,
+  engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] },
+};
 
 const fixture: EngineFixture = {
-  createEngine: () =>
-    redisKind.open(
-      { auth: null, tls: null, engineKeys: { replica_timeout: 10_000, renamed_commands: [], scratch_server: [] } },
-      { clientName: 'quorate-test', timers: systemTimers },
-    ),
+  createEngine: () => redisKind.open(SETTINGS, { clientName: 'quorate-test', timers: systemTimers }),
   startMaster: async () => contractServer(await freshRedis()),
   startReplica: async ({ id }) => {
     const [host = '', port] = id.split(':');
@@ -21,6 +28,15 @@ const fixture: EngineFixture = {
 };
 
 describeContracts(redisKind, fixture, {});
+describeJobs(fixture, async (source) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-contract-'));
+  const tool = redisBackupTool(SETTINGS, { ...UNCONTROLLED, local: source, searchPath: '', timers: systemTimers });
+  await tool.take(directory, { kind: 'backup', source, configuration: '', expires: false });
+  return async () => {
+    await tool.load?.(directory);
+    await rm(directory, { recursive: true });
+  };
+});
 describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughLocalMonitor(fixture));
 
 function contractServer(server: RedisProcess): ContractServer {

@@ -14,7 +14,8 @@ import { SimulatedProcess } from '../../../tools/simulator/whole/process.js';
 import { Servers } from '../../../tools/simulator/whole/servers.js';
 import { VirtualClock } from '../../../tools/simulator/whole/virtual-clock.js';
 import { describeContracts } from '../../kit/contract/contracts.js';
-import type { ContractServer } from '../../kit/contract/engine-contract.js';
+import type { ContractServer, EngineFixture } from '../../kit/contract/engine-contract.js';
+import { describeJobs, UNCONTROLLED } from '../../kit/contract/job-contract.js';
 import { describePacketFilter } from '../../kit/contract/packet-filter-contract.js';
 
 const HOSTS = [1, 2, 3, 4];
@@ -104,19 +105,23 @@ describe('the model of Redis', () => {
       };
     }));
 
-  describeContracts(
-    redisKind,
-    {
-      timers,
-      createEngine,
-      startMaster: () => start(),
-      startReplica: ({ id }) => start(servers.find(id)),
-      stopAll: () => Promise.resolve(),
-    },
-    {
-      'reports a fault for a server of another kind': NO_SOCKETS,
-      'reports `silent` when the server is closed during the probe': NO_SOCKETS,
-      'gets the process that would have to be killed': 'the model controls its processes itself',
-    },
-  );
+  const fixture: EngineFixture = {
+    timers,
+    createEngine,
+    startMaster: () => start(),
+    startReplica: ({ id }) => start(servers.find(id)),
+    stopAll: () => Promise.resolve(),
+  };
+
+  describeJobs(fixture, async (source) => {
+    const server = createEngine().attach(source);
+    await server.runJob?.({ kind: 'backup', source, configuration: '', expires: false }, UNCONTROLLED);
+    return async () => server.runJob?.({ kind: 'load', backup: 'b1' }, UNCONTROLLED);
+  });
+
+  describeContracts(redisKind, fixture, {
+    'reports a fault for a server of another kind': NO_SOCKETS,
+    'reports `silent` when the server is closed during the probe': NO_SOCKETS,
+    'gets the process that would have to be killed': 'the model controls its processes itself',
+  });
 });

@@ -33,10 +33,8 @@ export async function runModelJob(job: Job, id: ServerId, host: Omit<ConnectionO
     // A load discards the present data before it has the new.
     if (job.kind === 'load' && job.backup !== null) server.replaceData(`${id}/partial${clock.nowMs()}`, 0);
   });
-  if (job.kind !== 'load') return { text: '' };
-  await phase((server) =>
-    job.backup === null ? server.promote() : server.replaceData(`${id}/${RESTORED}${clock.nowMs()}`, 1000),
-  );
+  if (job.kind === 'load' && job.backup !== null)
+    await phase((server) => server.replaceData(`${id}/${RESTORED}${clock.nowMs()}`, 1000));
   return { text: '' };
 }
 
