@@ -29,6 +29,9 @@ export interface Consequences {
   readonly losses: readonly string[];
 }
 
+/** Rejects with E_UNCONFIRMED if the change is a switchover that would lose more than the operator has confirmed. */
+export type Judge = (group: string, change: PreviewedChange) => Promise<void>;
+
 /**
  * Returns all consequences. Any loss needs the role admin. A dry run needs no confirmation.
  * @param details further lines for the question, such as the plan of an operation

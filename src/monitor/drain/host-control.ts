@@ -13,6 +13,7 @@ import { AppError, errorMessage } from '../../platform/errors.js';
 import { within, type Timers } from '../../platform/timers.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
 import { isServing } from '../../api/group-status.js';
+import type { Judge } from '../cluster/consequences.js';
 import { DrainRecord, type DrainRecordOptions } from './drain-record.js';
 
 export interface ControlledGroup {
@@ -41,9 +42,6 @@ interface RunningChange {
 const PROGRESS_MS = 30_000;
 
 const SWITCHOVER = { kind: 'failover', acceptLossBytes: 0 } as const;
-
-/** Rejects to refuse a change. */
-type Judge = (group: string, change: PreviewedChange) => Promise<void>;
 
 export class HostController implements HostControl {
   readonly #options: HostControllerOptions;

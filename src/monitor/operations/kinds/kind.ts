@@ -1,10 +1,11 @@
 // What defines a kind of operation: how a request becomes a plan, and the steps that follow from the plan's arguments.
 
 import type * as z from 'zod/mini';
-import type { MonitorId, PreviewedChange } from '../../../../sentinel/index.js';
+import type { MonitorId } from '../../../../sentinel/index.js';
 import type { OperationCommand, OperationRequest } from '../../../api/operation.js';
 import type { Role } from '../../../config/cluster/access.js';
 import type { AppError } from '../../../platform/errors.js';
+import type { Judge } from '../../cluster/consequences.js';
 import type { Services } from './parts.js';
 
 export interface KindDefinition<Args> {
@@ -81,8 +82,7 @@ export interface StepContext<Args> extends Services {
   readonly say: (text: string) => void;
   /** Records in the group's history that the operation has made this request, so that `ts why` names it as the cause. */
   readonly noteRequest: (group: string, request: 'a drain' | 'a change of master', startedAtMs: number) => void;
-  /** Rejects with E_UNCONFIRMED if the change is a switchover that would lose more than the operator has confirmed. */
-  readonly judge: (group: string, change: PreviewedChange) => Promise<void>;
+  readonly judge: Judge;
   readonly setPercent: (percent: number | null) => void;
   /** Changes the arguments of the later steps. It is stored when this step ends. */
   readonly amend: (changes: Partial<Args>) => void;
