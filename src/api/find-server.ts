@@ -13,15 +13,17 @@ export interface Found {
 
 /** The port is optional. Throws E_UNKNOWN_SERVER or E_HOST_NAME. */
 export function findServer(groups: readonly GroupDocument[], address: string): Found {
-  const { host, port } = parseAddress(address);
   const found = groups.flatMap((group) =>
-    group.servers
-      .filter((server) => server.host === host && (port === null || server.port === port))
-      .map((server) => ({ group, server })),
+    group.servers.filter((server) => isAt(address, server)).map((server) => ({ group, server })),
   );
   const [only] = found;
   if (only !== undefined && found.length === 1) return only;
   throw found.length === 0 ? unknown(groups, address) : ambiguous(found, address);
+}
+
+export function isAt(address: string, server: ServerDocument): boolean {
+  const { host, port } = parseAddress(address);
+  return host === server.host && (port ?? server.port) === server.port;
 }
 
 function unknown(groups: readonly GroupDocument[], address: string): AppError {

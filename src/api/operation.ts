@@ -20,6 +20,7 @@ export const OPERATION_KINDS = [
   'add-host',
   'remove-host',
   'replace-host',
+  'set-servers',
 ] as const;
 export type OperationKind = (typeof OPERATION_KINDS)[number];
 
@@ -115,6 +116,7 @@ export interface OperationRequest {
   readonly group?: string | undefined;
   readonly host?: string | undefined;
   readonly new_host?: string | undefined;
+  readonly servers?: readonly string[] | undefined;
   readonly arbiter?: boolean | undefined;
   readonly backup?: string | undefined;
   readonly settings?: boolean | undefined;

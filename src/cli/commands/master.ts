@@ -106,7 +106,7 @@ export const MASTER_COMMANDS: readonly Entry[] = [
     name: 'rejoin',
     summary: 'bring a failed master back and restore its role',
     example: 'rejoin',
-    options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    options: { ...GROUP, ...YES, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     run: (io, options) => submit(io, options, { kind: 'rejoin' }),
   }),

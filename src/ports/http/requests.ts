@@ -306,6 +306,8 @@ export const operationBody = {
     host: z.optional(addressField),
     /** For `replace-host`: the host that takes its place. */
     new_host: z.optional(addressField),
+    /** For `set-servers`: all servers of the group, with the intended master first. */
+    servers: z.optional(orderBody.schema.shape.order),
     /** For `add-host`: the host gets no servers. */
     arbiter: switchField,
     /** For `restore`: the ID of a backup, `latest`, or with pgBackRest a time in UTC. */

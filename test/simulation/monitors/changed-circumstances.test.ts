@@ -172,4 +172,25 @@ describe('an operation whose circumstances change after its plan @long', () => {
     await site.settle([1, 2]);
     expect((await site.ts(2, 'rolling', '--dry-run', 'restart', '{host}')).stderr).to.include('E_UNSAFE');
   });
+
+  it('does not restart a replica that has become the master', async () => {
+    site.cluster.servers.jobPhaseMs = 5000;
+    const restarting = site.ts(2, 'restart', '--yes');
+    await site.cluster.clock.sleep(1000);
+    await site.run(1, 'switchover', '10.0.0.3');
+    expect((await restarting).stderr).to.include('10.0.0.3:6379 has become the master [E_IS_MASTER]');
+    expect(site.server(3).isWritable).to.equal(true);
+  });
+
+  it('asks before ts rejoin switches back', async () => {
+    await site.run(2, 'config', 'set', 'rejoin', 'manual');
+    site.cluster.servers.kill(site.server(1));
+    await site.waitForMaster(2, [1, 2, 3]);
+    site.cluster.servers.restart(site.server(1));
+    await site.cluster.clock.sleep(5000);
+    site.cluster.servers.cautions = [SLOT];
+    expect((await site.ts(2, 'rejoin')).stderr).to.match(/the slot cdc is lost[^]*E_UNCONFIRMED/);
+    await site.run(2, 'rejoin', '--yes');
+    expect(await site.masterOf(2)).to.equal(1);
+  });
 });

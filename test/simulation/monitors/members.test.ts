@@ -84,20 +84,20 @@ describe('a replacement', () => {
   afterEach(() => site.close());
 
   const votersOf = async (n: number) => (await site.document(n)).monitors.map(({ monitor }) => monitor.split(':')[0]);
-  async function joinAsArbiter(): Promise<void> {
+  async function joinCluster(): Promise<void> {
     await site.run(1, 'add', 'host', '10.0.0.4');
     await site.run(1, 'remove', 'host', '10.0.0.4', '--group', 'telemetry');
   }
 
-  for (const line of ['replace host 10.0.0.3 10.0.0.4']) {
+  for (const line of ['replace host 10.0.0.3 10.0.0.4', 'add server 10.0.0.1 10.0.0.2 10.0.0.4']) {
     it(`of a lost host keeps the quorum if the new host fails during its copy: ${line} @long`, async () => {
-      if (line.startsWith('add')) await joinAsArbiter();
+      if (line.startsWith('add')) await joinCluster();
       site.killHosts(3);
       await site.cluster.clock.sleep(8000);
-      site.server(1).syncMs = 30_000;
+      site.server(4).fullSyncMs = 30_000;
       void site.ts(1, ...line.split(' '));
       await site.waitFor('the new voter', async () => (await votersOf(1)).includes('10.0.0.4'));
-      await site.cluster.clock.sleep(2000);
+      await site.cluster.clock.sleep(15_000);
       site.killHosts(4);
       await site.cluster.clock.sleep(10_000);
       expect([await votersOf(1), site.server(1).isWritable]).to.deep.equal([site.addresses(1, 2, 4), true]);

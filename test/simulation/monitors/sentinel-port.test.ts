@@ -57,6 +57,13 @@ describe('a cluster, for a Sentinel client,', () => {
     ]);
   });
 
+  it('refuses a FAILOVER with a loss, which the client could not confirm', async () => {
+    site.cluster.servers.cautions = [{ text: 'the slot cdc is lost', isLoss: true }];
+    const reply = await sentinel(2, 'FAILOVER telemetry');
+    site.cluster.servers.cautions = [];
+    expect([/^-.*the slot cdc is lost/.test(reply), await site.masterOf(2)], reply).to.deep.equal([true, 1]);
+  });
+
   it('keeps both of two options that are set at the same time', async () => {
     const replies = [sentinel(1, 'SET telemetry quorum 2'), sentinel(2, 'SET telemetry parallel-syncs 2')];
     expect(await Promise.all(replies)).to.deep.equal([OK, OK]);

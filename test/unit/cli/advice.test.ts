@@ -109,13 +109,7 @@ describe('a command that a message suggests, in a cluster of several groups', ()
     });
   }
 
-  for (const line of [
-    'add server 10.0.0.5 10.0.0.6 10.0.0.8',
-    'add server 10.0.0.6 10.0.0.5',
-    'failover 10.0.0.6 --accept-loss 1',
-    'lost discard 10.0.0.6',
-    'pause',
-  ]) {
+  for (const line of ['failover 10.0.0.6 --accept-loss 1', 'lost discard 10.0.0.6', 'pause']) {
     it(`works from the hint of ts ${line}`, async () => {
       bed.supervisor.answer = { isDone: false, code: 'E_MISSING_SERVER', text: 'refused' };
       expect(await follow((await run(...line.split(' '), '--group', 'billing')).stderr)).to.be.above(0);

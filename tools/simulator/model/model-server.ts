@@ -76,6 +76,8 @@ export class ModelServer {
   onDestroy: ((by: 'a full sync' | 'a kill') => void) | null = null;
   /** How long each command takes. */
   slowMs = 0;
+  /** How long it takes to copy the data of a master. */
+  fullSyncMs = FULL_SYNC_MS;
   failsToPromote = false;
   failsToHold = false;
   /** The replicas whose acknowledgements count while it is a master; null if replication is asynchronous. */
@@ -417,7 +419,7 @@ export class ModelServer {
 
   /** Starts a full sync if none is running. */
   #isCopied(): boolean {
-    this.#copyDoneAtMs ??= this.now + FULL_SYNC_MS;
+    this.#copyDoneAtMs ??= this.now + this.fullSyncMs;
     return this.now >= this.#copyDoneAtMs;
   }
 

@@ -27,6 +27,7 @@ export const COMMANDS: readonly Command[] = [
   { line: 'add host 10.0.0.4', steps: 2 },
   { line: 'remove host 10.0.0.3 --force', steps: 2 },
   { line: 'replace host 10.0.0.3 10.0.0.4 --timeout 60', steps: 3 },
+  { line: `add server 10.0.0.2 10.0.0.1 10.0.0.4 ${MAIN}`, steps: 2, after: 'add host 10.0.0.4 --group cache' },
   { line: 'switchover 10.0.0.2 --group telemetry', steps: 0 },
   { line: 'config set down_after 3s --group telemetry', steps: 0 },
   { line: 'pause --for 1m --reason maintenance', steps: 0 },

@@ -10,6 +10,7 @@ import { REINIT, RESTART } from './restart.js';
 import { ADOPT, END_RESTORE, RESTORE } from './restore.js';
 import { ROLLING } from './rolling.js';
 import { ROTATE } from './rotate.js';
+import { SET_SERVERS } from './set-servers.js';
 import { REJOIN, SWITCHOVER } from './switchover.js';
 
 const SUBMITTED: Readonly<Record<OperationKind, Kind>> = {
@@ -28,6 +29,7 @@ const SUBMITTED: Readonly<Record<OperationKind, Kind>> = {
   'add-host': ADD_HOST,
   'remove-host': REMOVE_HOST,
   'replace-host': REPLACE_HOST,
+  'set-servers': SET_SERVERS,
 };
 
 export const KINDS: ReadonlyMap<string, Kind> = new Map([...Object.entries(SUBMITTED), ['end-restore', END_RESTORE]]);

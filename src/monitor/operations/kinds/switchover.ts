@@ -29,7 +29,12 @@ export function orderWith({ snapshotOf }: Services, group: string, first: Server
 }
 
 /** What the change would do now. Throws if it would be refused. */
-function forecastOf({ supervisor }: Services, group: string, request: PreviewedChange, isLossless = true): string {
+export function forecastOf(
+  { supervisor }: Services,
+  group: string,
+  request: PreviewedChange,
+  isLossless = true,
+): string {
   const preview = supervisor.preview(group, request);
   if (preview.kind === 'answered') return textOf(answerOf(preview.outcome, supervisor.forecast(group)?.servers));
   return previewText(preview, [{ text: '', isLoss: !isLossless }]).trim();

@@ -5,12 +5,18 @@ import { Attempt } from '../../../../src/monitor/operations/attempt.js';
 import { KINDS } from '../../../../src/monitor/operations/kinds/index.js';
 import { createServices, type Parts } from '../../../../src/monitor/operations/kinds/parts.js';
 import { PeerChannel } from '../../../../src/net/peers/channel.js';
-import { AppError } from '../../../../src/platform/errors.js';
+import { AppError, errorMessage } from '../../../../src/platform/errors.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import type { Answer } from '../../../../src/texts/refusals.js';
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { sampleRecord } from '../../../kit/monitor/sample-record.js';
-import { NOW_UNIX_MS, sampleServer, sampleSnapshot, serversWith } from '../../../kit/monitor/sample-snapshot.js';
+import {
+  NOW_UNIX_MS,
+  sampleMonitor,
+  sampleServer,
+  sampleSnapshot,
+  serversWith,
+} from '../../../kit/monitor/sample-snapshot.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
@@ -88,7 +94,7 @@ describe('the kinds of operations', () => {
       ],
       [DRAIN, 'telemetry will move to another host'],
       [{ kind: 'undrain', host: '10.0.0.5' }, 'is not drained'],
-      [{ kind: 'rolling' }, 'Host 3 of 3: 10.0.0.5'],
+      [{ kind: 'rolling' }, 'Host 1 of 1: 10.0.0.5', () => void (parts = { ...parts, hosts: () => [M(5)] })],
       [{ kind: 'rebalance' }, 'The queue leaders of telemetry will be rebalanced.', rabbitmq],
       [add, 'telemetry: add host 10.0.0.8.'],
       [{ ...add, host: '10.0.0.7' }, 'already a member'],
@@ -157,6 +163,69 @@ describe('the kinds of operations', () => {
       showServers([...HEALTHY.servers.slice(0, 2), server8('ok')], { monitors: HEALTHY.monitors.slice(0, 2), former });
       expect([(await run(REPLACE)).error, changes()]).to.deep.equal([null, []]);
       expect(supervisor.clusterRequests.at(-1)).to.deep.equal({ kind: 'remove', monitor: M(7) });
+    });
+  });
+
+  describe('set the servers, and', () => {
+    const listOf = (list: string) =>
+      ({ kind: 'set-servers', servers: list.split(' ').map((n) => `10.0.0.${n}`) }) as const;
+    const refusalOf = (list: string) =>
+      planOf(listOf(list)).then(String, (error: AppError) => `${errorMessage(error)} [${error.code}]\n${error.hint}`);
+    beforeEach(() => void (parts = { ...parts, hosts: () => [5, 6, 7, 8, 9].map(M) }));
+
+    function grow(numbers: readonly number[], isLive: boolean): void {
+      const replica = (n: number) => sampleServer({ server: S(n), role: 'replica', status: { kind: 'syncing' } });
+      const monitors = [...HEALTHY.monitors, ...numbers.map((n) => sampleMonitor({ monitor: M(n), isLive }))];
+      showServers([...HEALTHY.servers, ...numbers.map(replica)], { monitors });
+    }
+
+    for (const [what, list, text] of [
+      [
+        'a host that has not joined',
+        '5 6 8 10',
+        'joined the cluster; nothing was changed [E_UNKNOWN_SERVER]\nRun ts invite',
+      ],
+      ['a wrong port', '5 6 7:6380', 'is not a server of this group [E_UNKNOWN_SERVER]\nThe servers are 10.0.0.5, '],
+      ['a host twice', '5 6 8 8', '10.0.0.8 is listed twice [E_DUPLICATE_SERVER]'],
+      ['no master', '6 7 8', '[E_IS_MASTER]\nTo keep all servers: ts add server 10.0.0.6 10.0.0.7 10.0.0.8 10.0.0.5\n'],
+      ['a minority of the voters', '5 8 9', 'would remove 10.0.0.6, 10.0.0.7, the majority of the voters'],
+      ['two hosts', '6 5', 'To remove 10.0.0.7 nevertheless: ts remove host 10.0.0.7'],
+    ] as const) {
+      it(`refuse a list with ${what}`, async () => expect(await refusalOf(list)).to.include(text));
+    }
+
+    it('refuse to remove the voters on which the quorum depends', async () => {
+      grow([8, 9], false);
+      expect(await refusalOf('5 8 9')).to.include('Or first start the monitors on 10.0.0.8, 10.0.0.9.');
+    });
+
+    for (const [what, joined, list] of [
+      ['a healthy replica', [8], '5 6 8'],
+      ['a replica that is neither healthy nor down', [8, 9], '5 6 7 8'],
+    ] as const) {
+      it(`keep ${what} until its replacement has synced`, async () => {
+        grow(joined, true);
+        expect([(await run(listOf(list))).error, changes()]).to.deep.equal([
+          'E_TIMEOUT: timed out: 10.0.0.8 is not ready: syncing',
+          [],
+        ]);
+      });
+    }
+
+    it('remove nothing if the first entry cannot become master', async () => {
+      grow([8], true);
+      supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'serverSilent', server: S(6) } });
+      const timers = { ...systemTimers, nowMs: () => 1000 * systemTimers.nowMs() };
+      parts = { ...parts, timers };
+      expect((await run(listOf('6 5 7'))).error).to.include('E_NOT_ELIGIBLE');
+      expect(changes()).to.deep.equal([]);
+    });
+
+    it('replace one of two hosts', async () => {
+      showServers(HEALTHY.servers.slice(0, 2), { monitors: HEALTHY.monitors.slice(0, 2) });
+      expect((await planOf(listOf('5 8'))).text).to.equal(
+        '10.0.0.8 will be added, and its data is replaced.\n10.0.0.6 will be removed.\nThe order will be 10.0.0.5, 10.0.0.8.',
+      );
     });
   });
 

@@ -1,12 +1,13 @@
 // Derives the membership changes that a list of servers implies, and refuses the lists that would endanger the group.
 
-import { majorityOf } from '../../../sentinel/index.js';
-import type { GroupDocument } from '../../api/group.js';
-import type { ServerDocument } from '../../api/server.js';
-import { parseAddress, splitAddress } from '../../platform/endpoint/host-port.js';
-import { AppError } from '../../platform/errors.js';
+import { majorityOf } from '../../../../sentinel/index.js';
+import { isAt } from '../../../api/find-server.js';
+import type { GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
+import { parseAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { AppError } from '../../../platform/errors.js';
 
-export interface OrderPlan {
+interface OrderPlan {
   /** The listed addresses that are not servers of the group. */
   readonly added: readonly string[];
   /** The servers that are not listed. */
@@ -16,25 +17,21 @@ export interface OrderPlan {
 /** With fewer voters a group survives no failure, so an omission must not lead there. */
 const MIN_VOTERS = 3;
 
-export function planOrder({ servers }: GroupDocument, given: readonly string[]): OrderPlan {
-  return {
-    added: given.filter((address) => servers.every((server) => !isAt(address, server))),
-    removed: servers.filter((server) => given.every((address) => !isAt(address, server))),
-  };
-}
-
 /**
  * Throws an AppError, with the steps that work, unless the whole plan looks feasible.
  * @param joined the monitors of the cluster
  */
-export function checkOrder(group: GroupDocument, given: readonly string[], joined: readonly string[]): void {
-  const plan = planOrder(group, given);
+export function planServers(group: GroupDocument, given: readonly string[], joined: readonly string[]): OrderPlan {
+  const plan = {
+    added: given.filter((address) => group.servers.every((server) => !isAt(address, server))),
+    removed: group.servers.filter((server) => given.every((address) => !isAt(address, server))),
+  };
   checkNewcomers(group, plan, joined);
   const hosts = given.map(hostOf);
   const repeated = hosts.find((host, index) => hosts.indexOf(host) < index);
   if (repeated !== undefined)
     throw new AppError('E_DUPLICATE_SERVER', `${repeated} is listed twice`, { hint: 'List each host once.' });
-  if (plan.removed.length === 0) return;
+  if (plan.removed.length === 0) return plan;
   const keepAll = `To keep all servers: ts add server ${[...given, ...namesOf(plan.removed)].join(' ')}`;
   const master = plan.removed.find(({ role }) => role === 'master');
   if (master !== undefined) {
@@ -43,14 +40,10 @@ export function checkOrder(group: GroupDocument, given: readonly string[], joine
     });
   }
   checkVoters(group, plan, keepAll);
+  return plan;
 }
 
-export function isAt(address: string, server: ServerDocument): boolean {
-  const { host, port } = parseAddress(address);
-  return host === server.host && (port ?? server.port) === server.port;
-}
-
-export function namesOf(servers: readonly ServerDocument[]): readonly string[] {
+function namesOf(servers: readonly ServerDocument[]): readonly string[] {
   return servers.map(({ server }) => server);
 }
 
