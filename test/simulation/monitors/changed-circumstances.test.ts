@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { OperationDocument, OperationsDocument } from '../../../src/api/operation.js';
+import { holds } from '../../../tools/simulator/model/lineage.js';
 import type { SimulatedSite } from '../../../tools/simulator/whole/site.js';
 import { explainFailure, openSite } from '../../kit/worlds/open-site.js';
 
@@ -192,5 +193,37 @@ describe('an operation whose circumstances change after its plan @long', () => {
     expect((await site.ts(2, 'rejoin')).stderr).to.match(/the slot cdc is lost[^]*E_UNCONFIRMED/);
     await site.run(2, 'rejoin', '--yes');
     expect(await site.masterOf(2)).to.equal(1);
+  });
+
+  it('saves the data of the present master, although its coordinator has missed a failover', async () => {
+    const { clock, network, servers } = site.cluster;
+    await site.run(2, 'backup');
+    site.server(1).fullSyncMs = 5000;
+    atStep('Trying the backup', () => (network.cut(1), servers.write(site.server(1))));
+    void site.ts(1, 'restore', 'b1', '--yes');
+    await site.waitForMaster(2, [2, 3]);
+    await site.waitFor('an open master', () => site.server(2).isWritable);
+    const write = servers.write(site.server(2))!;
+    await clock.sleep(5000);
+    network.heal();
+    // The coordinator regains the quorum before it hears from the new master.
+    network.cut(1, [2]);
+    atStep('Stopping the writes', () => clock.after(100, () => network.heal()));
+    expect(await outcomeOf('restore')).to.include({ state: 'done' });
+    const saved = servers.backups.find(({ backup }) => backup.type === 'saved')!;
+    expect([saved.of, holds(saved.stream.lineages, saved.stream.offset, write)]).to.deep.equal(['10.0.0.2:6379', true]);
+  });
+
+  it('saves the data of a replica if the master has restarted empty', async () => {
+    const { servers } = site.cluster;
+    await site.run(2, 'backup');
+    const write = servers.write(site.server(1))!;
+    await site.run(2, 'pause', '--for', '1h', '--reason', 'repair');
+    servers.kill(site.server(1));
+    site.server(1).restart('empty');
+    await site.cluster.clock.sleep(3000);
+    await site.run(2, 'restore', 'b1', '--yes');
+    const { stream } = servers.backups.find(({ backup }) => backup.type === 'saved')!;
+    expect(holds(stream.lineages, stream.offset, write)).to.equal(true);
   });
 });

@@ -2,17 +2,26 @@
 // register (ADR 0102).
 
 import * as z from 'zod/mini';
-import { hostOf, type Restore } from '../../../../sentinel/index.js';
+import {
+  forkOf,
+  hostOf,
+  type GroupSnapshot,
+  type Restore,
+  type ServerId,
+  type ServerSnapshot,
+} from '../../../../sentinel/index.js';
 import { catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
 import { requireQuorum, type GroupDocument } from '../../../api/group.js';
+import { isRunning } from '../../../api/probe.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { isTime } from '../../../engines/contract/jobs.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
+import { pollUntil } from '../../../platform/timers.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import { zonedTime } from '../../../platform/values/times.js';
 import { restoreIn } from '../../jobs/backup-policy.js';
 import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from './kind.js';
-import { required, selectGroup, selectServer, type Services } from './parts.js';
+import { monitorOf, required, selectGroup, selectServer, type Services } from './parts.js';
 import {
   awaitReplicas,
   change,
@@ -188,7 +197,7 @@ function steps(args: Args): readonly Step<Args>[] {
       ...intact,
       title: `Stopping the writes of ${group}`,
       hosts: { votersOf: group },
-      run: async (context) => context.amend({ saved: await context.retry(() => begin(context, args)) }),
+      run: async (context) => context.amend({ saved: await stopWrites(context, args) }),
     },
     {
       ...intact,
@@ -271,7 +280,53 @@ function record(context: Context, { group, target, saved, backup }: Args, step: 
   });
 }
 
-/** Returns the server whose data is to be saved. The master may have changed since the plan. */
+/**
+ * Returns the server whose data is to be saved. This monitor's first choice may rest on an old view, as after a partition,
+ * so it is checked once the master is fenced and no data changes any more.
+ */
+async function stopWrites(context: Context, args: Args): Promise<Place> {
+  const { snapshotOf, retry, waitFor } = context;
+  const chosen = await retry(() => begin(context, args));
+  const master = () => snapshotOf(args.group).servers.find(({ role }) => role === 'master');
+  await waitFor(() => (master()?.isOdown === true ? null : 'the master is not fenced yet'));
+  const isHeard = (): boolean => master()?.server === chosen.server || ownViewOf(master()) !== undefined;
+  await pollUntil(context.timers, isHeard, { timeoutMs: NEWS_MS, everyMs: 50 });
+  const better = betterThan(chosen.server, snapshotOf(args.group), args.backup === null ? args.target.server : null);
+  if (better === undefined) return chosen;
+  const saved = { server: better, monitor: monitorOf(context, { host: hostOf(better) }) };
+  await retry(() => record(context, { ...args, saved }, 'saving'));
+  return saved;
+}
+
+/** The master, or else its most advanced replica, unless the chosen server is known to have all of its writes. */
+function betterThan(
+  chosen: ServerId,
+  { servers, master }: GroupSnapshot,
+  adopted: ServerId | null,
+): ServerId | undefined {
+  const running = servers.flatMap((server) => {
+    const view = ownViewOf(server);
+    return view !== undefined && server.server !== adopted && isRunning({ view }) ? view : [];
+  });
+  const replicas = running
+    .filter(({ follows }) => follows === master)
+    .toSorted((a, b) => (b.position?.offset ?? 0) - (a.position?.offset ?? 0));
+  const best = running.find(({ server }) => server === master) ?? replicas[0];
+  const [own, other] = [replicas.find(({ server }) => server === chosen)?.position, best?.position];
+  if (best === undefined || best.server === chosen) return undefined;
+  if (!own || !other) return best.server;
+  // A master that has restarted empty has an unrelated lineage, and nothing in it.
+  const lackedBytes =
+    own.lineage === other.lineage ? other.offset - own.offset : (forkOf(own, other)?.bytes ?? other.offset);
+  return lackedBytes > 0 ? best.server : undefined;
+}
+
+/** What the server's local monitor sees; undefined unless that monitor is live. */
+function ownViewOf(server: ServerSnapshot | undefined) {
+  return server?.views.find(({ monitor }) => monitor === server.localMonitor)?.view;
+}
+
+/** The master may have changed since the plan. */
 async function begin(context: Context, args: Args): Promise<Place> {
   const document = context.documentOf(args.group);
   // The master of a restore that has begun counts as down, although it has the best data.
