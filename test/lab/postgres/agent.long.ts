@@ -79,7 +79,7 @@ describe('the agent', () => {
       }
     }
     const { concerns } = await master.reports('the members', (report) => report.concerns !== undefined);
-    expect(concerns?.[0]?.text).to.match(/192\.0\.2\.7.*add it to quorate\.yaml/);
+    expect(concerns?.[0]?.text).to.match(/192\.0\.2\.7.*add it to members\.yaml or quorate\.yaml/);
     expect(await master.send({ kind: 'fence' })).to.deep.equal(DONE);
     expect(readFileSync(master.files.hbaFile, 'utf8')).not.to.include('192.0.2.7');
   });
