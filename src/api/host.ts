@@ -75,8 +75,11 @@ export function ledBlocker(snapshot: GroupSnapshot, minServers: number): string 
 }
 
 /** Whether the server's memory may have writes that are neither on the master nor in lost and found. */
-function mayHoldUnsavedWrites({ status, views }: ServerSnapshot): boolean {
+function mayHoldUnsavedWrites({ status, views, role, localMonitor }: ServerSnapshot): boolean {
   if (status.kind === 'savingDivergedWrites' || status.kind === 'divergedWritesNotSaved') return true;
+  // A former master that runs has yet to be compared with its successor.
+  const own = views.find(({ monitor }) => monitor === localMonitor)?.view;
+  if (role === 'replica' && own?.role === 'master' && status.kind !== 'down' && status.kind !== 'failed') return true;
   const activity = status.kind === 'down' ? status.activity : undefined;
   const wasMaster = views.some(({ view }) => view.role === 'master');
   return activity === 'suspended' || (wasMaster && (activity === 'slow-command' || activity === 'saving'));

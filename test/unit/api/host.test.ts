@@ -22,6 +22,15 @@ describe('the restart of a host', () => {
     });
   }
 
+  it('is unsafe while its server is a former master that has not been compared yet', () => {
+    const group = withLocalStatus(6, { kind: 'ok' });
+    const servers = group.servers.map((each) => ({
+      ...each,
+      views: each.views.map(({ monitor, view }) => ({ monitor, view: { ...view, role: 'master' as const } })),
+    }));
+    expect(ledBlocker({ ...group, servers }, 2)).to.include('may hold writes that exist nowhere else');
+  });
+
   it('is safe while its replica is busy', () => {
     expect(ledBlocker(withLocalStatus(6, busy), 2)).to.equal(null);
   });
