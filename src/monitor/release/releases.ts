@@ -134,16 +134,17 @@ export class Releases {
 
   /** The progress of all hosts, by group. */
   progress(): ReadonlyMap<string, readonly ReleasedServer[]> {
-    const describe = (key: string, server: ServerId): ReleasedServer => {
-      const results = [...this.#reports.byHost().values()]
-        .flatMap(({ records }) => records.flatMap((record) => (record.key === key ? record.results : [])))
-        .filter((result) => result.server === server);
-      const found = results.find(({ isReleased }) => isReleased) ?? results[0];
-      return { server, isReleased: found?.isReleased ?? false, problem: found?.problem ?? null };
+    const reported = [...this.#reports.byHost().values()].flatMap(({ records }) => records);
+    const describe = (own: ReleaseRecord): readonly ReleasedServer[] => {
+      // This host may have missed a change of the members.
+      const records = [own, ...reported.filter(({ key }) => key === own.key)];
+      return [...new Set(records.flatMap(({ servers }) => servers))].map((server) => {
+        const results = records.slice(1).flatMap(({ results }) => results.filter((each) => each.server === server));
+        const found = results.find(({ isReleased }) => isReleased) ?? results[0];
+        return { server, isReleased: found?.isReleased ?? false, problem: found?.problem ?? null };
+      });
     };
-    return new Map(
-      this.#releases.map(({ entry, record }) => [entry.name, record.servers.map((each) => describe(record.key, each))]),
-    );
+    return new Map(this.#releases.map(({ entry, record }) => [entry.name, describe(record)]));
   }
 
   findings(): readonly HostFinding[] {

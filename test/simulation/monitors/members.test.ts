@@ -105,3 +105,25 @@ describe('a replacement', () => {
     });
   }
 });
+
+describe('a release', () => {
+  let site: SimulatedSite;
+  before(async () => void (site = await openSite(4)));
+  explainFailure(() => site);
+  after(() => site.close());
+
+  it('is not called complete by a host that has missed the addition of a server @long', async () => {
+    const { clock, servers } = site.cluster;
+    await site.form([1, 2, 3]);
+    site.startSpareServer(4);
+    await site.startMonitor(4, [1, 2, 3, 4]);
+    site.host(3).kill();
+    await site.run(1, 'add', 'host', '10.0.0.4');
+    servers.kill(site.server(4));
+    await site.ts(1, 'release', '--yes', '--force');
+    await site.host(3).start();
+    await clock.sleep(8000);
+    const { code, stdout } = await site.ts(3, 'release');
+    expect([code, stdout.includes('10.0.0.4:6379 is not released yet')], stdout).to.deep.equal([1, true]);
+  });
+});
