@@ -62,7 +62,11 @@ describe('events in RabbitMQ', () => {
     await waitForRequests(10);
 
     const numbered = (...numbers: readonly number[]) => numbers.map((number) => JSON.stringify({ number }));
-    expect(requests()).to.deep.equal([...numbered(1, 2, 3, 4, 5, 6), '{"accept_loss_bytes":0}', ...numbered(7, 8, 9)]);
+    expect(requests()).to.deep.equal([
+      ...numbered(1, 2, 3, 4, 5, 6),
+      '{"accept_loss_bytes":0,"yes":false}',
+      ...numbered(7, 8, 9),
+    ]);
     const changes = arrived.filter(({ message }) => message.event === 'master-changed');
     expect(changes.map(({ key }) => key)).to.deep.equal(['telemetry.master-changed']);
     expect(changes[0]?.message.details).to.have.length.above(0);
