@@ -74,7 +74,7 @@ export function findLocalServer(snapshot: GroupSnapshot): LocalServer | null {
 const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused', 'maintenance', 'no-route']);
 
 /** A briefly silent server still counts as running, until this monitor considers it down. */
-export function isRunning({ view }: Pick<LocalServer, 'view'>): boolean {
+export function isRunning({ view }: LocalServer): boolean {
   if (view.fault !== null && OUT_OF_SERVICE.has(view.fault)) return false;
   if (view.concerns?.some(({ word }) => word === NOT_READY.word) === true) return false;
   if (view.answeredAgoMs === null || view.evidence === 'loading') return false;

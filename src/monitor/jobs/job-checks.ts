@@ -78,10 +78,7 @@ function restoreJob(kind: 'prepare' | 'save' | 'load', backup: string | null, si
     if (restore === undefined && !serverJobsOf(config).includes('load')) requireRunning(snapshot, server, backup);
     return { kind, backup, isResumed: restore !== undefined };
   }
-  const isDue =
-    kind === 'save'
-      ? restore?.step === 'saving' && restore.saved === server
-      : restore?.step === 'loading' && restore.server === server;
+  const isDue = kind === 'save' ? restore?.step === 'saving' : restore?.step === 'loading' && restore.server === server;
   if (!isDue || !snapshot.hasQuorum) throw new AppError('E_BUSY', `no restore is waiting for this step on ${server}`);
   if (!snapshot.servers.some((each) => each.server === snapshot.master && each.isOdown))
     throw new AppError('E_BUSY', 'the master is not fenced yet');

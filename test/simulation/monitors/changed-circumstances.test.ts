@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { OperationDocument, OperationsDocument } from '../../../src/api/operation.js';
-import { holds } from '../../../tools/simulator/model/lineage.js';
+import { holds, type Mark } from '../../../tools/simulator/model/lineage.js';
 import type { SimulatedSite } from '../../../tools/simulator/whole/site.js';
 import { explainFailure, openSite } from '../../kit/worlds/open-site.js';
 
@@ -25,6 +25,8 @@ describe('an operation whose circumstances change after its plan @long', () => {
     await site.waitFor(`the end of the ${kind}`, async () => (await find()).ended_at !== null, 120_000);
     return find();
   }
+  const savedCopies = () => site.cluster.servers.backups.filter(({ backup }) => backup.type === 'saved');
+  const isSaved = (write: Mark) => savedCopies().some(({ stream }) => holds(stream.lineages, stream.offset, write));
   const schedule = (inMs: number, ...successor: string[]) =>
     site.run(2, 'switchover', ...successor, '--at', new Date(site.cluster.clock.nowUnixMs() + inMs).toISOString());
   function atStep(activity: string, act: () => void): void {
@@ -210,20 +212,44 @@ describe('an operation whose circumstances change after its plan @long', () => {
     network.cut(1, [2]);
     atStep('Stopping the writes', () => clock.after(100, () => network.heal()));
     expect(await outcomeOf('restore')).to.include({ state: 'done' });
-    const saved = servers.backups.find(({ backup }) => backup.type === 'saved')!;
-    expect([saved.of, holds(saved.stream.lineages, saved.stream.offset, write)]).to.deep.equal(['10.0.0.2:6379', true]);
+    expect(isSaved(write)).to.equal(true);
   });
 
-  it('saves the data of a replica if the master has restarted empty', async () => {
-    const { servers } = site.cluster;
+  for (const [when, activity] of [
+    ['before the restore', null],
+    ['after it was chosen', 'Saving the present'],
+  ] as const) {
+    it(`saves the data of a replica if the master restarts empty ${when}`, async () => {
+      const { clock, servers } = site.cluster;
+      await site.run(2, 'backup');
+      const write = servers.write(site.server(1))!;
+      await site.run(2, 'pause', '--for', '1h', '--reason', 'repair');
+      const restart = (): void => {
+        servers.kill(site.server(1));
+        site.server(1).restart('empty');
+        // Redis counts the heartbeats to its replicas as writes.
+        site.server(1).write(14);
+      };
+      if (activity === null) restart();
+      else atStep(activity, restart);
+      await clock.sleep(3000);
+      await site.run(2, 'restore', 'b1', '--yes');
+      expect(isSaved(write)).to.equal(true);
+    });
+  }
+
+  it('saves only one copy if the replicas have nothing more', async () => {
     await site.run(2, 'backup');
-    const write = servers.write(site.server(1))!;
-    await site.run(2, 'pause', '--for', '1h', '--reason', 'repair');
-    servers.kill(site.server(1));
-    site.server(1).restart('empty');
-    await site.cluster.clock.sleep(3000);
     await site.run(2, 'restore', 'b1', '--yes');
-    const { stream } = servers.backups.find(({ backup }) => backup.type === 'saved')!;
-    expect(holds(stream.lineages, stream.offset, write)).to.equal(true);
+    expect(savedCopies().map(({ of }) => of)).to.deep.equal(['10.0.0.1:6379']);
+  });
+
+  it('does not reinitialize a replica that was away while the data was saved', async () => {
+    await site.run(2, 'backup');
+    atStep('Saving the present', () => {
+      site.host(3).suspend();
+      atStep('Loading the data', () => site.host(3).resume());
+    });
+    expect(await site.run(2, 'restore', 'b1', '--yes')).to.match(/10\.0\.0\.3:6379 was not rebuilt.*ts reinit/);
   });
 });

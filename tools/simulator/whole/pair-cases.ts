@@ -12,8 +12,8 @@ export interface Command {
 const MAIN = '--group telemetry --yes --timeout 60';
 
 export const COMMANDS: readonly Command[] = [
-  { line: `restore latest ${MAIN}`, steps: 9 },
-  { line: `adopt 10.0.0.2 ${MAIN}`, steps: 9 },
+  { line: `restore latest ${MAIN}`, steps: 11 },
+  { line: `adopt 10.0.0.2 ${MAIN}`, steps: 10 },
   { line: `reinit 10.0.0.3 ${MAIN}`, steps: 2 },
   { line: `restart ${MAIN}`, steps: 5 },
   { line: `restart 10.0.0.1 --in-place ${MAIN}`, steps: 4 },

@@ -1,7 +1,14 @@
 // What the steps of several kinds of operations have in common.
 
 import * as z from 'zod/mini';
-import { hostOf, serverId, type Change, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
+import {
+  hostOf,
+  serverId,
+  type Change,
+  type PreviewedChange,
+  type ServerId,
+  type ServerSnapshot,
+} from '../../../../sentinel/index.js';
 import { isDrained } from '../../../api/group-status.js';
 import type { JobDocument, JobRequest } from '../../../api/job.js';
 import type { ServerDocument } from '../../../api/server.js';
@@ -103,7 +110,7 @@ export async function awaitLocalServer(
     const [server, own] = [serverIn(context, group, id), snapshotOf(group).servers.find((each) => each.server === id)];
     if (server === undefined || own === undefined) throw new AppError('E_UNKNOWN_SERVER', `${id} has been removed`);
     if (!isInService(server)) return `${server.server} ${server.status.text}`;
-    const isFresh = own.answeredAgoMs !== null && own.answeredAgoMs + PROBE_IN_FLIGHT_MS < timers.nowMs() - sinceMs;
+    const isFresh = isAnsweredSince(own, timers.nowMs() - sinceMs);
     return isFresh && (own.role === 'master' || own.isLinked) ? null : `${server.server} has not reported yet`;
   }, patienceMs);
 }
@@ -120,6 +127,11 @@ export function awaitReplicas(context: Context, group: string, replicas: readonl
       ? null
       : `${late.server} ${isInService(late) ? 'has not reported yet' : late.status.text}`;
   });
+}
+
+/** Whether the server has answered a probe that this monitor has sent within the last `elapsedMs`. */
+export function isAnsweredSince(server: ServerSnapshot | undefined, elapsedMs: number): boolean {
+  return (server?.answeredAgoMs ?? Number.POSITIVE_INFINITY) + PROBE_IN_FLIGHT_MS < elapsedMs;
 }
 
 /** An answer that arrives this soon may be to a probe from before. */

@@ -2,26 +2,18 @@
 // register (ADR 0102).
 
 import * as z from 'zod/mini';
-import {
-  forkOf,
-  hostOf,
-  type GroupSnapshot,
-  type Restore,
-  type ServerId,
-  type ServerSnapshot,
-} from '../../../../sentinel/index.js';
+import { hostOf, type Restore } from '../../../../sentinel/index.js';
 import { catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
 import { requireQuorum, type GroupDocument } from '../../../api/group.js';
-import { isRunning } from '../../../api/probe.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { isTime } from '../../../engines/contract/jobs.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { pollUntil } from '../../../platform/timers.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
+import { serverSchema } from '../../../platform/values/schemas.js';
 import { zonedTime } from '../../../platform/values/times.js';
 import { restoreIn } from '../../jobs/backup-policy.js';
 import { BRIEF_MS, defineKind, UNCHANGED, type Plan, type Step, type Work } from './kind.js';
-import { monitorOf, required, selectGroup, selectServer, type Services } from './parts.js';
+import { required, selectGroup, selectServer, type Services } from './parts.js';
 import {
   awaitReplicas,
   change,
@@ -33,6 +25,7 @@ import {
   type Context,
   type Place,
 } from './actions.js';
+import { copiesSchema, saveUnlessCopied } from './former-data.js';
 import { applySettings, settingsSchema, storedSettings } from './restored-settings.js';
 import { orderWith } from './switchover.js';
 
@@ -40,11 +33,14 @@ const argsSchema = z.object({
   group: z.string(),
   /** Gets the new data, and becomes master. */
   target: placeSchema,
-  /** Its present data is saved. */
+  /** Seems to have the best data, so it is saved first. */
   saved: placeSchema,
   /** Null if the target has the new data already. */
   backup: z.nullable(z.string()),
   replicas: z.readonly(z.array(placeSchema)),
+  copies: copiesSchema,
+  /** The servers whose present data is in a copy, so that it may be discarded. */
+  secured: z.readonly(z.array(serverSchema)),
   /** The replicas that have begun to copy the new data. */
   copying: z.readonly(z.array(placeSchema)),
   force: z.boolean(),
@@ -131,7 +127,7 @@ async function planOf(
   const others = document.servers.filter((each) => each !== server);
   const replicas = others.filter(({ local_monitor }) => local_monitor !== null).map((each) => placeOf(services, each));
   const saved = savedIn(services, document, { target, backup });
-  const args = { ...wanted, group, target, saved, replicas, copying: [] };
+  const args = { ...wanted, group, target, saved, replicas, copies: [], secured: [], copying: [] };
   const lines = [
     'Writes stop, and clients are disconnected.',
     ...(savesData(args) ? [`The present data is saved from ${saved.server}.`] : []),
@@ -179,13 +175,23 @@ function endingOf({ group }: Pick<Args, 'group'>): Work<object> {
 }
 
 function steps(args: Args): readonly Step<Args>[] {
-  const { group, target, saved, backup, force } = args;
+  const { group, target, saved, backup, replicas, copies, secured, force } = args;
   const stopping = { undo: endingOf(args), patienceMs: STOPPED_MS };
   const intact = { ...stopping, leaves: 'The restore has ended, and no data was replaced.' };
   const doubtful = {
     ...stopping,
     leaves: `The restore has ended. The group continues with the best data that its servers have, which may be the former or the new: check it. The former data is saved on ${hostOf(saved.monitor)}.`,
   };
+  const securing = ({ server, monitor }: Place): Step<Args> => ({
+    ...intact,
+    title: `Checking that the data of ${server} is saved`,
+    hosts: [monitor],
+    isSkipped: server === saved.server,
+    run: async (context) =>
+      context.amend({ copies: await saveUnlessCopied(context, group, copies), secured: [...secured, server] }),
+    ...(force && { warning: (error: AppError) => `the present data was not saved: ${error.message}` }),
+    leaves: `${intact.leaves} To restore without saving the present data, add --force.`,
+  });
   return [
     {
       title: backup === null ? `Checking ${target.server}` : `Trying the backup on ${hostOf(target.monitor)}`,
@@ -197,17 +203,16 @@ function steps(args: Args): readonly Step<Args>[] {
       ...intact,
       title: `Stopping the writes of ${group}`,
       hosts: { votersOf: group },
-      run: async (context) => context.amend({ saved: await stopWrites(context, args) }),
+      run: async (context) => context.amend({ saved: await context.retry(() => begin(context, args)) }),
     },
-    {
-      ...intact,
-      title: `Saving the present data of ${saved.server}`,
-      hosts: [saved.monitor],
-      isSkipped: !savesData(args),
-      run: (context) => runJob(context, group, { kind: 'save' }),
-      ...(force && { warning: (error: AppError) => `the present data was not saved: ${error.message}` }),
-      leaves: `${intact.leaves} To restore without saving the present data, add --force.`,
-    },
+    { ...securing(saved), title: `Saving the present data of ${saved.server}`, isSkipped: !savesData(args) },
+    // A replica that cannot be checked keeps its data, and does not hold up the restore.
+    ...replicas.map((replica) => ({
+      ...securing(replica),
+      patienceMs: NEWS_MS,
+      warning: ({ message }: AppError) => `the data of ${replica.server} was not checked: ${message}`,
+    })),
+    { ...securing(target), ...(backup === null && { isSkipped: true }) },
     {
       ...doubtful,
       title: `Loading the data on ${target.server}`,
@@ -226,7 +231,7 @@ function steps(args: Args): readonly Step<Args>[] {
 
 /** From here on the group keeps the new data. A replica that cannot be reached must not keep it from failing over again. */
 function laterSteps(args: Args): readonly Step<Args>[] {
-  const { group, target, saved, replicas, copying, settings } = args;
+  const { group, target, saved, replicas, secured, copying, settings, force } = args;
   const hosts = { votersOf: group };
   const leaves = 'The group keeps the new data. If a replica does not rejoin by itself: ts reinit ADDRESS';
   const rebuild = (replica: Place): Step<Args> => ({
@@ -234,6 +239,7 @@ function laterSteps(args: Args): readonly Step<Args>[] {
     hosts: [replica.monitor],
     patienceMs: 0,
     async run(context) {
+      if (!force && !secured.includes(replica.server)) throw new AppError('E_UNSAFE', 'its data may have no copy');
       await runJob(context, group, { kind: 'reinit', force: true }, { patienceMs: NEWS_MS });
       context.amend({ copying: [...copying, replica] });
     },
@@ -280,53 +286,7 @@ function record(context: Context, { group, target, saved, backup }: Args, step: 
   });
 }
 
-/**
- * Returns the server whose data is to be saved. This monitor's first choice may rest on an old view, as after a partition,
- * so it is checked once the master is fenced and no data changes any more.
- */
-async function stopWrites(context: Context, args: Args): Promise<Place> {
-  const { snapshotOf, retry, waitFor } = context;
-  const chosen = await retry(() => begin(context, args));
-  const master = () => snapshotOf(args.group).servers.find(({ role }) => role === 'master');
-  await waitFor(() => (master()?.isOdown === true ? null : 'the master is not fenced yet'));
-  const isHeard = (): boolean => master()?.server === chosen.server || ownViewOf(master()) !== undefined;
-  await pollUntil(context.timers, isHeard, { timeoutMs: NEWS_MS, everyMs: 50 });
-  const better = betterThan(chosen.server, snapshotOf(args.group), args.backup === null ? args.target.server : null);
-  if (better === undefined) return chosen;
-  const saved = { server: better, monitor: monitorOf(context, { host: hostOf(better) }) };
-  await retry(() => record(context, { ...args, saved }, 'saving'));
-  return saved;
-}
-
-/** The master, or else its most advanced replica, unless the chosen server is known to have all of its writes. */
-function betterThan(
-  chosen: ServerId,
-  { servers, master }: GroupSnapshot,
-  adopted: ServerId | null,
-): ServerId | undefined {
-  const running = servers.flatMap((server) => {
-    const view = ownViewOf(server);
-    return view !== undefined && server.server !== adopted && isRunning({ view }) ? view : [];
-  });
-  const replicas = running
-    .filter(({ follows }) => follows === master)
-    .toSorted((a, b) => (b.position?.offset ?? 0) - (a.position?.offset ?? 0));
-  const best = running.find(({ server }) => server === master) ?? replicas[0];
-  const [own, other] = [replicas.find(({ server }) => server === chosen)?.position, best?.position];
-  if (best === undefined || best.server === chosen) return undefined;
-  if (!own || !other) return best.server;
-  // A master that has restarted empty has an unrelated lineage, and nothing in it.
-  const lackedBytes =
-    own.lineage === other.lineage ? other.offset - own.offset : (forkOf(own, other)?.bytes ?? other.offset);
-  return lackedBytes > 0 ? best.server : undefined;
-}
-
-/** What the server's local monitor sees; undefined unless that monitor is live. */
-function ownViewOf(server: ServerSnapshot | undefined) {
-  return server?.views.find(({ monitor }) => monitor === server.localMonitor)?.view;
-}
-
-/** The master may have changed since the plan. */
+/** Returns the server whose data is to be saved. The master may have changed since the plan. */
 async function begin(context: Context, args: Args): Promise<Place> {
   const document = context.documentOf(args.group);
   // The master of a restore that has begun counts as down, although it has the best data.
