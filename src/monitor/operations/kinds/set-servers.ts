@@ -5,7 +5,7 @@ import * as z from 'zod/mini';
 import { hostOf, type PreviewedChange } from '../../../../sentinel/index.js';
 import { isAt } from '../../../api/find-server.js';
 import { isWatched, requireQuorum } from '../../../api/group.js';
-import { addChange, hostChange, removeChange, resolveServer } from '../../../api/member-changes.js';
+import { addChange, hostChange, isOn, removeChange, resolveServer } from '../../../api/member-changes.js';
 import { parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
@@ -44,16 +44,11 @@ export const SET_SERVERS = defineKind<Args>({
     requireQuorum(document);
     const { added, removed: leaving } = planServers(document, servers, services.hosts());
     const removed = leaving.map(({ host }) => host);
-    // With a new server for each old one, the group ends as redundant as it began.
-    const risks = removed.slice(added.length).flatMap((host) => supervisor.cluster.departureRisks(group, host));
-    if (risks.length > 0) {
-      const hint = `Nothing was changed. To accept this: ts remove host ${removed.at(-1)} --force`;
-      throw supervisor.namespace === undefined ? new AppError('E_UNSAFE', risks.join('\n'), { hint }) : managedByHelm();
-    }
     const hosts = snapshotOf(group).monitors.flatMap(({ monitor }) =>
       removed.includes(hostOf(monitor)) ? [] : monitor,
     );
     const args = { group, servers, added, removed, isOnlyGroup: name === undefined, hosts };
+    for (const host of removed) requireDispensable(services, args, host);
     const lines = [
       ...added.map((address) => `${address} will be added, and its data is replaced.`),
       ...leaving.map(({ server }) => `${server} will be removed.`),
@@ -82,17 +77,25 @@ export const SET_SERVERS = defineKind<Args>({
   },
 });
 
+/** With a new server for each old one, the group ends as redundant as it began. */
+function requireDispensable({ supervisor }: Services, { group, added, removed }: Args, host: string): void {
+  const risks = removed.indexOf(host) < added.length ? [] : supervisor.cluster.departureRisks(group, host);
+  if (risks.length === 0) return;
+  if (supervisor.namespace !== undefined) throw managedByHelm();
+  throw new AppError('E_UNSAFE', risks.join('\n'), { hint: `To accept this: ts remove host ${host} --force` });
+}
+
 function newMaster(services: Services, { group, servers: [first = ''] }: Args): PreviewedChange {
   return orderWith(services, group, resolveServer(first, services.snapshotOf(group).order));
 }
 
 async function changeMembers(context: Context, args: Args): Promise<void> {
   const [{ snapshotOf, documentOf, retry, say, waitFor }, { group, added, removed }] = [context, args];
-  const lost = removed.filter((host) => isLost(documentOf(group), host));
-  for (const host of added) {
+  const lost = removed.filter((host) => isLost(documentOf(group), host)).slice(0, added.length);
+  for (const [index, host] of added.entries()) {
     await retry(() => change(context, group, addChange({ host }, snapshotOf(group))), BRIEF_MS);
     say(`Added ${host}.`);
-    for (const each of lost.splice(0, 1)) await remove(context, args, each);
+    for (const each of lost.slice(index, index + 1)) await remove(context, args, each);
   }
   // A server that is not down is given up only when all replicas that stay are healthy.
   await waitFor(() => {
@@ -104,11 +107,14 @@ async function changeMembers(context: Context, args: Args): Promise<void> {
     return late === undefined ? null : `${late.server} is not ready: ${late.status.text}`;
   });
   // A switchover that would be refused must not cost a server first.
-  if (hostOf(snapshotOf(group).master ?? snapshotOf(group).self) !== parseAddress(args.servers[0] ?? '').host) {
+  if (!isOn(parseAddress(args.servers[0] ?? '').host, snapshotOf(group).master)) {
     await retry(() => forecastOf(context, group, newMaster(context, args)), BRIEF_MS);
     await context.judge(group, newMaster(context, args));
   }
-  for (const host of removed) await remove(context, args, host);
+  for (const host of removed.filter((each) => !lost.includes(each))) {
+    requireDispensable(context, args, host);
+    await remove(context, args, host);
+  }
 }
 
 async function remove(context: Context, { group, isOnlyGroup }: Args, host: string): Promise<void> {
