@@ -59,7 +59,9 @@ describe('restores of PostgreSQL', () => {
       if (rows !== null) await addRow(master, 1);
       const time = firstValue(await master.server.sql('select clock_timestamp() from pg_sleep(1)')) ?? '';
       await master.server.sql('drop database shop');
-      expect(await succeedOn(master, 'restore', '--time', time, '--yes')).not.to.contain('Unusable');
+      const said = await succeedOn(master, 'restore', '--time', time, '--yes');
+      expect(said).not.to.contain('Unusable');
+      expect(said.match(/The former data of/g), 'the standbys keep no copy').to.have.length(1);
       expect(await rowsIn(lab)).to.equal(rows);
       expect(firstValue(await master.server.sql('select current_database()', 'shop'))).to.equal('shop');
       await master.server.sql('drop database shop with (force)');

@@ -109,6 +109,7 @@ describe('the backups of a Redis group', () => {
     const saved = backupIn(await ts('restore', 'latest', '--yes'));
     await expectEverywhere('old');
     await bed.settle();
+    expect((await ts('backup', 'list')).match(/ saved /g), 'the replicas need no copy').to.have.length(1);
     expect(await master()).to.equal(before);
     await ts('restore', saved.id, '--yes');
     await expectEverywhere('new');
