@@ -231,15 +231,26 @@ function namesOf({ supervisor }: Services, { group }: Args): readonly string[] {
   return group === null ? supervisor.groupNames() : [group];
 }
 
+/** A group that refuses a new host does not stop the others, so that the operator learns of all obstacles at once. */
 async function changeGroups(context: Context, args: Args): Promise<void> {
-  const { documentOf, retry, say } = context;
+  const refusals: AppError[] = [];
   for (const name of namesOf(context, args)) {
-    const group = await retry(() => documentOf(name));
-    const texts = isWatched(group)
-      ? await changeWatched(context, group, watchedChange(group, args))
-      : await changeLed(context, group, args);
-    if (texts.length > 0) say(`${name}: ${texts.join(' ')}`);
+    await changeGroup(context, name, args).catch((error: unknown) => {
+      if (args.leaving !== null || !(error instanceof AppError) || error.code !== 'E_ENGINE_OPERATION') throw error;
+      refusals.push(error);
+    });
   }
+  const [first] = refusals;
+  if (first !== undefined)
+    throw new AppError(first.code, abridged(refusals.map(({ message }) => message)).join('\n'), { hint: first.hint });
+}
+
+async function changeGroup(context: Context, name: string, args: Args): Promise<void> {
+  const group = await context.retry(() => context.documentOf(name));
+  const texts = isWatched(group)
+    ? await changeWatched(context, group, watchedChange(group, args))
+    : await changeLed(context, group, args);
+  if (texts.length > 0) context.say(`${name}: ${texts.join(' ')}`);
 }
 
 /** The removal of a replaced host needs no judgement: the group ends as redundant as it began. */
