@@ -189,7 +189,8 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
       ssh $1 systemctl stop ${SERVICES}
       ${other} sh /mnt/publish
       ssh $1 'printf 2 > /etc/core-version; systemctl start ${SERVICES}'\nEND`);
-    expect(await runLong('ts rolling -- sh -e upgrade {host}')).to.include(`Host 3 of 3, ${last.address}`);
+    const maintained = (await runLong('ts rolling -- sh -e upgrade {host}')).match(/(?<=^Maintaining )[\d.]+/gm);
+    expect([maintained?.length, maintained?.at(-1)]).to.deep.equal([3, last.address]);
     expect(await onEach([a, b, d], `${CURL} https://127.0.0.1/api/health`)).to.deep.equal(['2', '2', '2']);
     await expectMembers(a, b, d);
   });
