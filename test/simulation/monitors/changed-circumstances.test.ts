@@ -252,4 +252,19 @@ describe('an operation whose circumstances change after its plan @long', () => {
     });
     expect(await site.run(2, 'restore', 'b1', '--yes')).to.match(/10\.0\.0\.3:6379 was not rebuilt.*ts reinit/);
   });
+
+  it('ends for its client if a reset cancels it at an earlier step than the client has seen', async () => {
+    site.cluster.servers.jobPhaseMs = 3000;
+    atStep('Restarting 10.0.0.2', () => site.cluster.clock.after(100, () => site.host(1).kill()));
+    const following = site.cluster.ts(2, ['restart', '--yes']);
+    await site.waitFor('a later step', () => site.countInLog(3, '"activity":"Restarting 10.0.0.3') > 0);
+    await site.cluster.clock.sleep(1000);
+    site.killHosts(2, 3);
+    await site.host(1).start();
+    await site.cluster.clock.sleep(8000);
+    await site.run(1, 'reset-cluster', '--yes');
+    const isOver = await Promise.race([following.then(() => true), site.cluster.clock.sleep(10_000)]);
+    expect(isOver).to.equal(true);
+    expect((await following).stderr).to.include('cancelled by a reset of the cluster');
+  });
 });

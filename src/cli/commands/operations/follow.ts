@@ -95,9 +95,11 @@ export async function awaitEnd(output: Output, first: OperationDocument, runComm
     for (let delayMs = POLL_MS.min; !isOver() && !(runCommand !== undefined && operation.command !== null); ) {
       await pause(timers, delayMs);
       const latest = await client.get(`/api/v1/operations/${first.id}`, operationDocumentSchema);
+      if (latest.submitted_at !== first.submitted_at)
+        throw new AppError('E_CONFLICT', `a reset of the cluster has given the ID ${first.id} to another operation`);
       heardAtMs = timers.nowMs();
-      // Another monitor may be behind the one before.
-      if (latest.step >= operation.step) operation = latest;
+      // Another monitor may be behind the one before. After a reset, the operation may even end at an earlier step.
+      if (latest.step >= operation.step || hasEnded(latest)) operation = latest;
       if (operation.state === 'undoing') undoUntilMs = Math.min(undoUntilMs, heardAtMs + UNDO_MS);
       delayMs = output.show(operation) ? POLL_MS.min : Math.min(POLL_MS.max, 1.25 * delayMs);
     }
