@@ -146,6 +146,7 @@ export class InstallSite {
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
       const run = (address: string) => this.host(address).run(asTyped(edit(script), outputs));
       if (on === 'checkout') await this.deliver(await builtPackage(script));
+      else if (on === 'master') outputs.push(await run((await this.shownMaster()).address));
       else if (isInTurn) for (const address of on) outputs.push(await run(address));
       else outputs.push(...(await Promise.all(on.map(run))));
       if (!hasDowntime && /\b(?:enable --now|restart|start) .*quorated|^ts join/.test(script)) await this.settle();
