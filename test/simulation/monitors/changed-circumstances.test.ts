@@ -267,4 +267,21 @@ describe('an operation whose circumstances change after its plan @long', () => {
     expect(isOver).to.equal(true);
     expect((await following).stderr).to.include('cancelled by a reset of the cluster');
   });
+
+  it('ends for its client if a reset gives its ID to another operation', async () => {
+    site.host(3).kill();
+    await site.cluster.clock.sleep(8000);
+    await schedule(600_000);
+    const following = site.cluster.ts(2, ['operation', 'show', '1', '--follow']);
+    await site.cluster.clock.sleep(1000);
+    site.killHosts(1, 2);
+    await site.host(3).start();
+    await site.cluster.clock.sleep(8000);
+    await site.run(3, 'reset-cluster', '--yes');
+    await site.cluster.clock.sleep(2000);
+    await site.run(3, 'rotate', 'secret');
+    const isOver = await Promise.race([following.then(() => true), site.cluster.clock.sleep(2000)]);
+    expect(isOver).to.equal(true);
+    expect((await following).stderr).to.match(/to another operation.*ts operation list/s);
+  });
 });

@@ -96,7 +96,9 @@ export async function awaitEnd(output: Output, first: OperationDocument, runComm
       await pause(timers, delayMs);
       const latest = await client.get(`/api/v1/operations/${first.id}`, operationDocumentSchema);
       if (latest.submitted_at !== first.submitted_at)
-        throw new AppError('E_CONFLICT', `a reset of the cluster has given the ID ${first.id} to another operation`);
+        throw new AppError('E_CONFLICT', `a reset of the cluster has given the ID ${first.id} to another operation`, {
+          hint: 'The reset has ended the operation that you followed. See: ts status, and ts operation list',
+        });
       heardAtMs = timers.nowMs();
       // Another monitor may be behind the one before. After a reset, the operation may even end at an earlier step.
       if (latest.step >= operation.step || hasEnded(latest)) operation = latest;
@@ -110,7 +112,7 @@ export async function awaitEnd(output: Output, first: OperationDocument, runComm
       [operation, heardAtMs] = [{ ...operation, command: null }, timers.nowMs()];
     }
     await withMonitor(io, await withFallback(io, options, operation), poll).catch(async (error: unknown) => {
-      if (!(error instanceof AppError)) throw error;
+      if (!(error instanceof AppError) || error.code === 'E_CONFLICT') throw error;
       // A rotation may have replaced the secret, which the next attempt reads again.
       const patienceMs = error.code === 'E_UNAUTHORIZED' ? 2000 : Math.max(UNDO_MS, readTimeoutMs(options.timeout));
       const hint = `Operation ${first.id} may go on. To follow it: ts operation show ${first.id} --follow`;
