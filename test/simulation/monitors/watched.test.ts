@@ -51,3 +51,29 @@ describe('a watched group', () => {
     expect(site.server(1)).to.include({ isWritable: true, replicaRule: null });
   });
 });
+
+describe('the replacement of a dead host in watched groups @long', () => {
+  const SETTINGS = { group: { watch_only: true } };
+  let site: SimulatedSite;
+  beforeEach(async () => {
+    site = await openSite(4);
+    await site.form(HOSTS, SETTINGS);
+    site.startServers(HOSTS, 6380);
+    const cache = { name: 'cache', engine: 'redis', servers: HOSTS.map((n) => `10.0.0.${n}:6380`), watch_only: true };
+    await site.run(1, 'config', 'apply', site.host(1).writeFile('cache.yaml', JSON.stringify({ groups: [cache] })));
+    await site.settle(HOSTS, 'cache');
+    for (const port of [6379, 6380]) site.startSpareServer(4, port);
+    await site.startMonitor(4, [...HOSTS, 4], SETTINGS);
+  });
+  explainFailure(() => site);
+  afterEach(() => site.close());
+
+  for (const deadForMs of [500, 30_000]) {
+    it(`removes the dead server before it adds the new one, ${deadForMs} ms after the loss`, async () => {
+      site.killHosts(3);
+      await site.cluster.clock.sleep(deadForMs);
+      const output = await site.run(1, 'replace', 'host', '10.0.0.3', '10.0.0.4');
+      for (const group of ['telemetry', 'cache']) expect(output).to.include(`${group}: Quorate no longer watches`);
+    });
+  }
+});

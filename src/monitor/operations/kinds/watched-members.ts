@@ -5,6 +5,7 @@ import { hostOf, serverId, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupDocument } from '../../../api/group.js';
 import { hostChange } from '../../../api/member-changes.js';
 import { serversIn } from '../../../config/file/document.js';
+import { AppError } from '../../../platform/errors.js';
 import { textOf } from '../../../texts/refusals.js';
 import { BRIEF_MS } from './kind.js';
 import type { Services } from './parts.js';
@@ -40,11 +41,28 @@ export async function changeWatched(context: Context, document: GroupDocument, c
   const adding = added.map((server) => () => add(context, document, server, removed[0]));
   const removing = removed.map((server) => () => remove(context, document.group, server));
   // A cluster that grew around a dead member would need a larger majority before it has one.
-  const isDead = document.servers.some((each) => removed.includes(idOf(each)) && each.status.kind === 'down');
-  const isRemovalFirst = isDead && document.servers.length > removed.length;
+  const hasChoice = added.length > 0 && document.servers.length > removed.length;
+  const isRemovalFirst = hasChoice && (await isAnyDead(context, document.group, removed));
   const texts: string[] = [];
   for (const step of isRemovalFirst ? [...removing, ...adding] : [...adding, ...removing]) texts.push(await step());
   return texts;
+}
+
+/** Waits for the verdict, because a new host of the cluster reopens it in every group. */
+async function isAnyDead({ supervisor, documentOf, retry, waitFor }: Context, group: string, ids: readonly ServerId[]) {
+  const findWith = (...kinds: readonly string[]) =>
+    documentOf(group).servers.find((each) => ids.includes(idOf(each)) && kinds.includes(each.status.kind));
+  const missingVerdict = (): string | null => {
+    const doubtful = findWith('unknown', 'suspect');
+    return doubtful === undefined
+      ? null
+      : `${group}: the monitors have yet to agree whether ${doubtful.server} is down`;
+  };
+  await waitFor(missingVerdict, (supervisor.settings(group)?.downAfterMs ?? 0) + BRIEF_MS).catch((error: unknown) => {
+    // Without agreement the server counts as alive: the addition comes first, and an engine may refuse that.
+    if (!(error instanceof AppError) || error.code !== 'E_TIMEOUT') throw error;
+  });
+  return retry(() => findWith('down') !== undefined);
 }
 
 async function add(context: Context, document: GroupDocument, server: ServerId, before = ''): Promise<string> {
