@@ -78,6 +78,8 @@ const SERVER_FILES = [
   'test/process/{faults,group,start,engines}/*.test.ts',
   'test/{lab,process}/**/*.test.ts',
 ];
+/** The demo's lease is one second, and its first master can lose it while other files take the processors. */
+const DEMO_FILES = ['test/process/start/demo.test.ts'];
 /** These use programs that Debian lacks. */
 const CONDA_FILES = [
   'test/{lab/clusters,process/engines}/mongodb.long.ts',
@@ -127,7 +129,7 @@ export const SUITES: readonly Suite[] = [
     summary: 'real servers, monitors, clients and packet filters',
     stage: 'test',
     ...WITH_SERVERS,
-    work: short('isolated', ...SERVER_FILES),
+    work: short('isolated', ...SERVER_FILES, ...not(DEMO_FILES)),
   },
   {
     name: 'operations',
@@ -264,6 +266,13 @@ export const SUITES: readonly Suite[] = [
     after: 'build',
     setup: [INSTALL_NODE_24],
     work: { ...short('parallel', 'test/unit/**/*.test.ts'), node: NODE_24 },
+  },
+  {
+    name: 'demo',
+    summary: "the demo's tour, with the machine to itself",
+    stage: 'test',
+    ...WITH_SERVERS,
+    work: short('serial', ...DEMO_FILES),
   },
   {
     name: 'sentinel',

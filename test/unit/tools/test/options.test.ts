@@ -7,7 +7,7 @@ describe('the options of the test runner', () => {
 
   for (const [args, names] of [
     ['--stage check', CHECK],
-    ['--stage test', [...CHECK, 'simulation', 'servers']],
+    ['--stage test', [...CHECK, 'simulation', 'servers', 'demo']],
     ['--stage all', SUITES.map(({ name }) => name)],
     ['--stage all seeds servers', ['build', 'seeds', 'servers']],
     ['--stage test ./test/lab/faults test/unit/tidy.test.ts', ['build', 'unit', 'servers']],
