@@ -7,6 +7,7 @@ const HOST = {
   '--server-config <file...>': 'use the servers with these configuration files (default: all that are found)',
   '--password-file <file>': 'the present password of Redis, if redis.conf does not reveal it',
   '--data-dir <directory>': "the monitor's directory (default: /var/lib/quorate)",
+  '--allow-passwordless': 'continue although a user or rule without a password becomes reachable from the network',
   '--yes': 'make the changes without asking',
 };
 

@@ -51,6 +51,10 @@ export interface Preparation {
   readonly steps: readonly Step[];
   /** What the monitor will do to the server once it runs, in the imperative. */
   readonly later: readonly string[];
+  /** What the operator must know before confirming, one sentence each. */
+  readonly checks?: readonly string[];
+  /** Each user or rule that needs no password, and that the steps make reachable from a new network. With its file and line. */
+  readonly exposed?: readonly string[];
   /** For a server that `quorate-process` serves; null if its process cannot be seen, as in a container. */
   readonly process?: ServerProcess | null;
   /** Present if no watchdog could stop the server, as behind a forwarded port. */
@@ -77,6 +81,8 @@ interface HostRequest {
   readonly directory: string;
   /** The operator's, for a server whose configuration file does not reveal it. */
   readonly currentPassword: string | null;
+  /** Whether the server must also accept clients at an address that this host has only while it is the master's. */
+  readonly hasVirtualAddress: boolean;
 }
 
 export interface MasterRequest extends HostRequest {

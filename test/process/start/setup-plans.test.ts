@@ -37,7 +37,7 @@ describe('the plan of a join', () => {
     }));
     const config = JSON.stringify({ monitor: { address: other, peers: [other] }, groups: entries });
     const files = [{ keys: [['monitor', 'secret_file']], name: 'secret', text: 'sixteen characters and more' }];
-    const content = { config, authority: await createAuthority(Date.now()), files, descriptions: {} };
+    const content = { config, authority: await createAuthority(Date.now()), files, addressed: [], descriptions: {} };
     const servers = 'released' in groups ? {} : { main: [`${other}:6379`] };
     const members = { hosts: [`${other}:26379`], servers, admissions: [] };
     const inviter = { offer: async () => ({ content, members, running: [other] }), closedPorts: async () => [] };

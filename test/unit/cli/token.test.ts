@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { createToken, lockContent, readChosenToken, unlockContent } from '../../../src/cli/commands/setup/token.js';
 import { useTempDirectory } from '../../kit/temp-directory.js';
 
-const CONTENT = { config: 'monitor:', authority: { cert: 'c', key: 'k' }, files: [], descriptions: {} };
+const CONTENT = { config: 'monitor:', authority: { cert: 'c', key: 'k' }, files: [], addressed: [], descriptions: {} };
 
 describe('a token that the operator has chosen', () => {
   const at = useTempDirectory();

@@ -41,6 +41,7 @@ export interface HostOptions extends ChangeOptions {
   readonly dataDir: string | undefined;
   readonly timeout: string | undefined;
   readonly yes: boolean | undefined;
+  readonly allowPasswordless: boolean | undefined;
   /** Only `ts setup` has it. */
   readonly withoutWatchdog?: boolean | undefined;
 }
@@ -171,7 +172,13 @@ export class Host {
     const config = isService(this.file) ? planned : undefined;
     const ofUnit = config === undefined ? [] : [planProcessUnit(servers.flatMap(({ process }) => process ?? []))];
     const all = [...ofUnit, ...servers, ...(config === undefined ? [] : [planWatchdog(config, servers, command)])];
-    return { steps: [...files, ...all.flatMap(({ steps }) => steps)], later: all.flatMap(({ later }) => later) };
+    const exposed = all.flatMap((each) => each.exposed ?? []);
+    if (exposed.length > 0 && this.#options.allowPasswordless !== true) throw wouldExpose(exposed);
+    return {
+      steps: [...files, ...all.flatMap(({ steps }) => steps)],
+      later: all.flatMap(({ later }) => later),
+      checks: [...all.flatMap(({ checks }) => checks ?? []), ...exposed.map((each) => `Check: ${each}`)],
+    };
   }
 
   async findServers(): Promise<readonly LocalServer[]> {
@@ -187,6 +194,13 @@ export class Host {
     });
     return (await Promise.all(searches)).flat();
   }
+}
+
+function wouldExpose(exposed: readonly string[]): AppError {
+  const lines = ['the servers must listen on the network, where anyone could log in without a password:', ...exposed];
+  return new AppError('E_SETUP', lines.join('\n  '), {
+    hint: 'Nothing was changed. Require a password for each, and repeat the command. If you trust that network, add --allow-passwordless.',
+  });
 }
 
 /** A loopback cluster needs no check, because it cannot be partitioned. */

@@ -90,20 +90,27 @@ async function contentOf(io: Io, file: HostFile): Promise<Content> {
   const descriptions = local.map(
     async (group) => [group.name, (await setupOf(group.engine))?.describe?.(group)] as const,
   );
+  const { configuration } = await withMonitor(io, localMonitorOf(file), fetchConfig);
   return {
-    config: (await withWatchdogs(io, file)).toString(),
+    config: withWatchdogs(file, configuration.groups).toString(),
+    addressed: configuration.groups.filter(hasVirtualAddress).map(({ name }) => name),
     authority,
     files: sharedFilesOf(file),
     descriptions: Object.fromEntries(await Promise.all(descriptions)),
   };
 }
 
+type RunningGroup = Awaited<ReturnType<typeof fetchConfig>>['configuration']['groups'][number];
+
+function hasVirtualAddress({ virtual_addresses: addresses }: RunningGroup): boolean {
+  return Array.isArray(addresses) && addresses.length > 0;
+}
+
 /** A host builds its watchdogs when it starts, before it has the cluster configuration. */
-async function withWatchdogs(io: Io, file: HostFile): Promise<ConfigText> {
-  const { configuration } = await withMonitor(io, localMonitorOf(file), fetchConfig);
+function withWatchdogs(file: HostFile, groups: readonly RunningGroup[]): ConfigText {
   const text = ConfigText.of(file);
   for (const [index, { name }] of file.config.groups.entries()) {
-    const running = configuration.groups.find((group) => group.name === name);
+    const running = groups.find((group) => group.name === name);
     if (running !== undefined) text.set(['groups', index, 'watchdog'], running['watchdog']);
   }
   return text;

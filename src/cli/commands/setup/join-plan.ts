@@ -31,8 +31,6 @@ export interface JoinOptions extends HostOptions {
 
 export interface JoinPlan extends Preparation {
   readonly file: HostFile;
-  /** What the operator must know before confirming, one sentence each. */
-  readonly checks: readonly string[];
 }
 
 type Source = Pick<Inviter, 'offer' | 'closedPorts'>;
@@ -80,9 +78,10 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
         ? []
         : [`vote in ${group.name} as an arbiter, without a server`],
     };
-    preparations.push((await servers.get(group.name)?.planReplica({ ...request, group, description })) ?? voting);
+    const ofGroup = { group, description, hasVirtualAddress: content.addressed.includes(group.name) };
+    preparations.push((await servers.get(group.name)?.planReplica({ ...request, ...ofGroup })) ?? voting);
   }
-  return { file, checks: borrowed.checks(), ...host.prepare(preparations) };
+  return { file, ...host.prepare([{ steps: [], later: [], checks: borrowed.checks() }, ...preparations]) };
 }
 
 /** @throws AppError E_SETUP if this host has the files of another cluster */

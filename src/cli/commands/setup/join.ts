@@ -8,7 +8,6 @@ import { membersDocumentSchema } from '../../../api/join.js';
 import type { HostFile } from '../../../config/load.js';
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import { printable } from '../../../platform/values/printable.js';
 import { requestHosts } from '../../client/cluster-config.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
@@ -51,14 +50,13 @@ export async function join(io: Io, options: JoinOptions, address: string, given?
   const isPrepared = host.own !== null && existsSync(host.own.config.stateFile) && (await isHost(io, host.own));
   const plan =
     isPrepared && host.own !== null
-      ? { file: host.own, checks: [], steps: [], later: [] }
+      ? { file: host.own, steps: [], later: [] }
       : await planJoin(host, options, inviter, monitor.host);
   const { file } = plan;
   const { address: self, groups } = file.config;
   const heading = isPrepared
     ? `${self} is a host of the cluster. This will:`
     : `To join the cluster as ${self}, this will:`;
-  for (const check of plan.checks) progress.say(printable(check));
   const reserve = async () => (isPrepared ? undefined : inviter.reserve(self));
   if (!(await progress.apply(heading, plan, reserve))) return progress.finish('Nothing was changed.');
   const local = localMonitorOf(file);

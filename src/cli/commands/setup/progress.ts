@@ -43,8 +43,9 @@ export class Progress {
    * Returns false for a dry run. `onConfirmed` may still refuse, by throwing.
    * @throws AppError E_USAGE unless the operator agrees, and E_SETUP if a step fails
    */
-  async apply(heading: string, { steps, later }: Preparation, onConfirmed?: () => Promise<void>): Promise<boolean> {
-    const { dryRun, yes } = this.#options;
+  async apply(heading: string, plan: Preparation, onConfirmed?: () => Promise<void>): Promise<boolean> {
+    const [{ steps, later, checks = [] }, { dryRun, yes }] = [plan, this.#options];
+    for (const check of checks) this.say(printable(check));
     this.#changes = [...steps.map(({ text }) => text), 'start the monitor, now and at every boot', ...later];
     this.say([heading, ...this.#changes.map((text) => `  ${printable(text)}`)].join('\n'));
     if (dryRun === true) return false;

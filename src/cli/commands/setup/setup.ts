@@ -137,7 +137,8 @@ async function planGroups(host: Host, options: SetupOptions, address: string): P
     const name = writtenFor(server)?.name ?? options.group ?? (servers.length === 1 ? 'main' : label);
     const newPassword =
       writtenFor(server)?.auth?.password ?? host.read(`${label}-password`)?.trim() ?? generatePassword();
-    const request = { address, directory, currentPassword: host.currentPassword, newPassword };
+    const hasVirtualAddress = options.virtualAddress !== undefined;
+    const request = { address, directory, currentPassword: host.currentPassword, hasVirtualAddress, newPassword };
     const { password, ...preparation } = await server.planMaster(request);
     const isNew = password !== null && own === null;
     const passwordFile = isNew ? host.plan(`${label}-password`, `${password}\n`, 'monitor') : null;

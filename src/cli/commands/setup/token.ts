@@ -26,6 +26,8 @@ const contentSchema = z.object({
   files: z.array(
     z.object({ keys: z.array(z.array(z.union([z.string(), z.int()]))), name: z.string(), text: z.string() }),
   ),
+  /** The groups that have a virtual address. */
+  addressed: z.array(z.string()),
   /** From each engine, by group. */
   descriptions: z.record(z.string(), z.unknown()),
 });
