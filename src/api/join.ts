@@ -41,11 +41,13 @@ export interface Invitation {
   readonly content: string;
   readonly hosts: number;
   readonly expiresMs: number;
+  /** From `invitationProof`. */
+  readonly proof: string;
 }
 
 export interface JoinRequest {
-  /** The first returns the content, the second tests `ports`, the third holds a place, and the last takes it. */
-  readonly step: 'offer' | 'probe' | 'reserve' | 'finish';
+  /** The first takes one of the token's places and returns the content, the second tests `ports`, and the last closes that place. */
+  readonly step: 'offer' | 'probe' | 'finish';
   readonly invitation: string;
   readonly host: string;
   readonly ports: readonly number[];
@@ -56,6 +58,14 @@ export interface JoinRequest {
 /** Reveals nothing about the key. */
 export function invitationId(key: string): string {
   return createHash('sha256').update(key).digest('hex').slice(0, 16);
+}
+
+/**
+ * Shows that an invitation was made on the monitor's own host, because the private key of its certificate is in no
+ * invitation. Otherwise the thief of a token could replace the files that root on the next host installs.
+ */
+export function invitationProof(monitorKey: string, { key, content }: Pick<Invitation, 'key' | 'content'>): string {
+  return createHmac('sha256', monitorKey).update(`invitation ${key} ${content}`).digest('hex');
 }
 
 /** A replay is useless, because only the holder of the private key can open the response. */

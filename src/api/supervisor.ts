@@ -142,10 +142,10 @@ export interface JobRunner {
 /** Serves the hosts that join, and root on this host. */
 export interface JoinControl {
   members(): MembersDocument;
-  /** Returns when the invitation expires, in ISO 8601. */
+  /** Returns when the invitation expires, in ISO 8601. Throws AppError E_UNAUTHORIZED unless it was made on this host. */
   invite(invitation: Invitation): string;
-  /** @throws AppError E_TOKEN, E_NOT_READY, E_USAGE */
-  respond(request: JoinRequest): Promise<OfferDocument>;
+  /** `from` is the sender's IP address. Throws AppError E_TOKEN or E_USAGE. */
+  respond(request: JoinRequest, from: string): Promise<OfferDocument>;
 }
 
 /** Reads and changes the cluster configuration. */

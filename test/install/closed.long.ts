@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
-import { InstallSite, POSTGRES_PACKAGES } from './site.js';
+import { asTyped, InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
 const DATA = '/var/lib/postgresql/15/main';
@@ -123,8 +123,7 @@ for (const engine of ENGINES) {
         const asked = site.other(lost);
         await waitFor('another master', async () => (await site.shownMaster(asked).catch(() => lost)) !== lost, 60_000);
         await asked.until(`ts remove host ${lost.address} --force`);
-        const command = await asked.run("ts invite | grep -o 'ts join .*' | head -n 1");
-        const join = `${command.trim()} --yes --replace-data`;
+        const join = asTyped(`ts join ${asked.address} --replace-data`, [await asked.run('ts invite')]);
         const { output } = await lost.attempt(join);
         expect(output).to.include('An earlier monitor may have closed ports');
         await lost.run(`${/\S+quorate-open/.exec(output)?.[0]}; ${join}`);

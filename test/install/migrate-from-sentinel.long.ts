@@ -65,8 +65,7 @@ describe('three stock Debian hosts with Redis Sentinel', function () {
     await site.host('10.0.0.5').run('redis-cli -e SET during migration');
     const ask = 'redis-cli -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME telemetry | grep -x 10.0.0.5';
     await waitFor('an answer at 127.0.0.1', () => holds(site.host('10.0.0.5'), ask));
-    const token = /^ +ts join \S+ (\S+)/m.exec(first)?.[1] ?? first;
-    await site.follow(steps[2] ?? '', (script) => script.replace('TOKEN', token));
+    await site.follow(steps[2] ?? '', (script) => asTyped(script, [first]));
     for (const host of site.hosts) {
       await host.run(`${ask} && ts check config /etc/quorate/quorate.yaml`);
       expect(await holds(host, 'systemctl is-enabled redis-sentinel')).to.equal(false);

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ProcessHandle } from '../../tools/local-hosts/process-handle.js';
+import { tokenIn } from '../kit/process/programs.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../kit/lab/clients/client-plan.js';
 import { between } from '../kit/lab/hosts/cut.js';
@@ -127,7 +128,7 @@ export class InstallSite {
 
   /** Runs `ts invite` on the member, and the command that it prints on the newcomer. */
   async join(newcomer: DebianHost, member: DebianHost): Promise<void> {
-    await newcomer.run(asTyped(`ts join ${member.address} TOKEN`, [await member.run('ts invite')]));
+    await newcomer.run(asTyped(`ts join ${member.address}`, [await member.run('ts invite')]));
   }
 
   /** Drops all packets between the two sets of hosts, replacing any earlier partition. */
@@ -241,9 +242,9 @@ export class InstallSite {
  * a table to be healthy, because one late response of a server makes `ts show` exit with 1.
  */
 export function asTyped(script: string, outputs: readonly string[]): string {
-  const token = /^ +ts join \S+ (\S+)/m.exec(outputs.join(''))?.[1] ?? '';
+  const token = tokenIn(outputs.join('')) ?? '';
   return script
-    .replace('TOKEN', token)
-    .replace(/^ts (?:setup|join).*/gm, "echo y | script -qec '$&' /dev/null")
+    .replace(/^ts setup.*/gm, "echo y | script -qec '$&' /dev/null")
+    .replace(/^ts join.*/gm, `printf '${token}\\ny\\n' | script -qec '$&' /dev/null`)
     .replace(/^ts show \w+$/gm, 'until $&; do sleep 0.2; done');
 }

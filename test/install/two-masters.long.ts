@@ -146,7 +146,7 @@ async function install(site: InstallSite, servers: number): Promise<void> {
   await Promise.all(site.hosts.map((host, place) => host.run(`apt-get install -y ${packagesOf(place)} ./quorate.deb`)));
   const output = await site.host('10.0.0.5').run(`${APP}\n${asTyped('ts setup', [])}`);
   for (const [place, host] of site.hosts.entries())
-    if (place > 0) await host.run(asTyped(`ts join 10.0.0.5 TOKEN${place < servers ? '' : ' --arbiter'}`, [output]));
+    if (place > 0) await host.run(asTyped(`ts join 10.0.0.5${place < servers ? '' : ' --arbiter'}`, [output]));
   await site.settle();
 }
 

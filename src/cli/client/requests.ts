@@ -12,6 +12,7 @@ import {
   type HistoryDocument,
 } from '../../api/history.js';
 import { hostDocumentSchema, type HostDocument } from '../../api/host.js';
+import { membersDocumentSchema, type MembersDocument } from '../../api/join.js';
 import {
   notificationsDocumentSchema,
   notificationTestDocumentSchema,
@@ -28,6 +29,10 @@ const GROUPS = '/api/v1/groups';
 
 export function fetchStatus(client: MonitorClient): Promise<StatusDocument> {
   return client.get('/api/v1/status', statusDocumentSchema);
+}
+
+export function fetchMembers(client: MonitorClient): Promise<MembersDocument> {
+  return client.get('/api/v1/members', membersDocumentSchema);
 }
 
 export async function fetchGroupList(client: MonitorClient): Promise<readonly GroupSummary[]> {

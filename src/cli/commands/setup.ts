@@ -19,7 +19,8 @@ const TOKEN = {
 export const SETUP_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'setup',
-    summary: 'create a cluster around the server on this host',
+    args: '[host...]',
+    summary: 'create a cluster on this host, or on all listed hosts',
     example: 'setup --group telemetry',
     options: {
       '--from <file>': 'take over from the running Sentinel that has this sentinel.conf',
@@ -27,6 +28,9 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
       '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
       '--virtual-address <address>': 'an unused IP address of this subnet, which then follows the master',
+      '--without-server': 'run only a monitor on this host',
+      '--assume-new': 'with a list: take a host on which no monitor runs for one that has no cluster',
+      '--replace-data': "with a list: replace a server's data that is not the cluster's, after making a copy",
       '--without-watchdog': 'set watchdog: false, and accept that a master may outlive its monitor',
       ...TOKEN,
       ...HOST,
@@ -34,10 +38,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
-    run: async (io, options) =>
-      options.from === undefined
-        ? (await import('./setup/setup.js')).setUp(io, options)
-        : (await import('./setup/takeover.js')).takeOver(io, options),
+    run: async (io, options, hosts) => (await import('./setup/setup.js')).setUp(io, options, hosts),
   }),
   defineCommand({
     name: 'invite',
@@ -53,12 +54,12 @@ export const SETUP_COMMANDS: readonly Entry[] = [
   }),
   defineCommand({
     name: 'join',
-    args: '<address> [token]',
+    args: '<address>',
     summary: 'add this host to a cluster',
-    example: 'join 10.0.0.5 5f1c09ab-7d3e6b2a90c84f15a6e0d9b8c7f21e43',
+    example: 'join 10.0.0.5',
     options: {
       '--from <file>': "while the cluster replaces Sentinel: this host's sentinel.conf (default: as on the first host)",
-      '--token-file <file>': 'read the token from this file',
+      '--token-file <file>': 'read the token from this file (default: QUORATE_TOKEN, or else the terminal)',
       '--arbiter': 'only vote, without a server',
       '--replace-data': "replace a server's data that is not the cluster's, after making a copy",
       ...HOST,
@@ -66,6 +67,6 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       ...DRY_RUN,
       ...JSON_OUTPUT,
     },
-    run: async (io, options, address, token) => (await import('./setup/join.js')).join(io, options, address, token),
+    run: async (io, options, address) => (await import('./setup/join.js')).join(io, options, address),
   }),
 ];

@@ -23,8 +23,8 @@ export interface Io {
   readonly runProgram?: (args: readonly string[]) => Promise<string | null>;
   /** Sets the message to print if a signal terminates the program. */
   readonly setInterruptMessage?: (text: string) => void;
-  /** Handles SIGTERM, SIGINT and SIGHUP, which then no longer terminate the program. */
-  readonly onStop?: (stop: () => void) => void;
+  /** Handles SIGTERM, SIGINT and SIGHUP, which do not terminate the program until the returned function is called. */
+  readonly onStop?: (stop: () => void) => () => void;
   /** Has quorate-container start or reload the monitor. Undefined unless that program runs this command. */
   readonly askContainer?: (request: 'start' | 'reload') => void;
   /** Returns null unless both stdin and stdout are terminals. */

@@ -3,6 +3,7 @@
 import * as z from 'zod/mini';
 import {
   invitationId,
+  invitationProof,
   joinProof,
   type Invitation,
   type JoinRequest,
@@ -10,7 +11,6 @@ import {
   type Offer,
   type OfferDocument,
 } from '../../api/join.js';
-import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { probePort } from '../../platform/endpoint/reachability.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
 import { AppError } from '../../platform/errors.js';
@@ -21,7 +21,6 @@ import { seal } from '../../platform/seal.js';
 import { constantTimeEqual } from '../../platform/secrets.js';
 import type { Timers } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
-import type { Keyring } from '../../store/keyring.js';
 
 export interface InvitationsOptions {
   readonly file: string;
@@ -32,9 +31,12 @@ export interface InvitationsOptions {
   /** The hosts whose monitors are connected. */
   readonly running: () => string[];
   readonly level: () => number | null;
-  readonly keyring: () => Keyring;
+  /** The private key of this monitor's certificate; null without TLS. */
+  readonly monitorKey: () => string | null;
+  /** Grows with each rotation of anything that an invitation contains. */
+  readonly rotations: () => number;
   readonly nowUnixMs: () => number;
-  readonly log: Pick<Log, 'warn'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
 const storedSchema = z.object({
@@ -43,9 +45,8 @@ const storedSchema = z.object({
   content: z.string(),
   hosts: z.int(),
   expiresUnixMs: z.number(),
-  joined: z.array(z.string()),
-  /** The hosts that have begun to join, and until when each holds one of the places. */
-  reserved: z.array(z.object({ host: z.string(), untilUnixMs: z.number() })),
+  /** Whoever has fetched the content has all that it grants, so the fetch takes the place, and not the join. */
+  uses: z.array(z.object({ host: z.string(), from: z.string(), hasJoined: z.boolean() })),
   /** The credentials in `content` are outdated once this has changed. */
   rotations: z.int(),
 });
@@ -54,8 +55,6 @@ type Stored = z.output<typeof storedSchema>;
 
 /** The oldest are forgotten. */
 const MAX_INVITATIONS = 50;
-/** A joining host renews its reservation before each request to be added, so this need outlast only one. */
-const RESERVATION_MS = 60_000;
 
 export class Invitations {
   readonly #options: InvitationsOptions;
@@ -69,26 +68,34 @@ export class Invitations {
     this.#stored = this.#file.read() ?? [];
   }
 
-  /** Replaces an earlier one with the same token. Returns when it expires, in ISO 8601. */
-  add({ key, content, hosts, expiresMs }: Invitation): string {
-    const expiresUnixMs = this.#options.nowUnixMs() + expiresMs;
+  /**
+   * Replaces an earlier one with the same token. Returns when it expires, in ISO 8601.
+   * @throws AppError E_UNAUTHORIZED
+   */
+  add({ key, content, hosts, expiresMs, proof }: Invitation): string {
+    const { monitorKey, nowUnixMs, rotations } = this.#options;
+    const own = monitorKey();
+    if (own === null || !constantTimeEqual(proof, invitationProof(own, { key, content }))) {
+      throw new AppError('E_UNAUTHORIZED', 'the invitation was not made with the key that this monitor has loaded', {
+        hint: 'Run ts invite as root on its host. If monitor.tls has changed there, reload the monitor first.',
+      });
+    }
+    const expiresUnixMs = nowUnixMs() + expiresMs;
     const others = this.#stored.filter((each) => each.key !== key);
-    const unused = { joined: [], reserved: [], rotations: this.#rotations() };
-    this.#save([...others, { key, content, hosts, expiresUnixMs, ...unused }]);
+    this.#save([...others, { key, content, hosts, expiresUnixMs, uses: [], rotations: rotations() }]);
     return isoTime(expiresUnixMs);
   }
 
-  /** @throws AppError E_TOKEN, E_BUSY, E_NOT_READY, or E_USAGE for a malformed public key */
-  async respond(request: JoinRequest): Promise<OfferDocument> {
+  /** `from` is the sender's IP address. Throws AppError E_TOKEN, or E_USAGE for a malformed public key. */
+  async respond(request: JoinRequest, from: string): Promise<OfferDocument> {
     const { members, running } = this.#options;
     const { step, host, ports } = request;
     const invitation = this.#stored.find(({ key }) => invitationId(key) === request.invitation);
     if (invitation === undefined || !constantTimeEqual(request.proof, joinProof(invitation.key, request)))
       throw refusal('does not know this token', 'Check the token, and the address of the host that issued it.');
-    const problem = step === 'offer' || step === 'probe' ? this.#problemOf(invitation) : null;
+    const problem = step === 'finish' ? null : this.#problemOf(invitation);
     if (problem !== null) throw refusal(`no longer accepts this token: ${problem}`);
-    if (step === 'reserve') this.#reserve(invitation, host);
-    if (step === 'finish') this.#count(invitation, host);
+    if (step !== 'probe') this.#use(invitation, { host, from, hasJoined: step === 'finish' });
     const probes = (step === 'probe' ? ports : []).map(async (port) => {
       const reason = await probePort({ host, port }, this.#options);
       return reason === null ? [] : { port, reason };
@@ -111,49 +118,25 @@ export class Invitations {
     return this.#file.close();
   }
 
-  #problemOf({ hosts, joined, expiresUnixMs, rotations }: Stored): string | null {
-    if (joined.length >= hosts) return `it has been used by ${joined.join(', ')}`;
+  #problemOf({ hosts, uses, expiresUnixMs, rotations }: Stored): string | null {
+    if (uses.filter(({ hasJoined }) => hasJoined).length >= hosts) return usedBy(uses);
     if (this.#options.nowUnixMs() >= expiresUnixMs) return `it expired at ${isoTime(expiresUnixMs)}`;
-    return rotations === this.#rotations() ? null : 'the secret or a password has been rotated since it was issued';
+    const rotated = 'the secret, a password or the authority has been rotated since it was issued';
+    return rotations === this.#options.rotations() ? null : rotated;
   }
 
-  #reserve(invitation: Stored, host: string): void {
-    const { nowUnixMs, running } = this.#options;
-    const others = invitation.reserved.filter((each) => each.host !== host);
-    // Its command may have been interrupted before it could report that.
-    const hasJoined = (each: string) => this.#isMember(each) && running().includes(each);
-    const used = new Set([...invitation.joined, ...others.map((each) => each.host).filter(hasJoined)]);
-    used.delete(host);
-    if (used.size >= invitation.hosts)
-      throw refusal(`no longer accepts this token: it has been used by ${[...used].join(', ')}`);
-    const held = others.filter((each) => used.has(each.host) || nowUnixMs() < each.untilUnixMs);
-    const joining = held.map((each) => each.host).filter((each) => !used.has(each));
-    if (used.size + joining.length >= invitation.hosts) {
-      throw new AppError('E_BUSY', `this token is reserved for the join of ${joining.join(', ')}`, {
-        hint: 'Nothing was changed. If that join fails, repeat the command. For a new token, run on a host of the cluster: ts invite',
-      });
+  /** A host keeps its place until it has joined, so that it can repeat a dry run or a failed command. */
+  #use(invitation: Stored, use: Stored['uses'][number]): void {
+    const { uses, hosts, key } = invitation;
+    const earlier = uses.find(({ host, from }) => host === use.host && from === use.from);
+    if (use.hasJoined && earlier === undefined) return;
+    if (!use.hasJoined) {
+      if (earlier === undefined ? uses.length >= hosts : earlier.hasJoined)
+        throw refusal(`no longer accepts this token: ${usedBy(uses)}`);
+      this.#options.log.info({ invitation: invitationId(key), host: use.host, from: use.from }, 'invitation fetched');
     }
-    this.#update(invitation, { reserved: [...held, { host, untilUnixMs: nowUnixMs() + RESERVATION_MS }] });
-  }
-
-  /** A member that only repeats its command has reserved nothing, and takes no place. */
-  #count(invitation: Stored, host: string): void {
-    if (!this.#isMember(host)) throw new AppError('E_NOT_READY', `${host} is not a host of the cluster yet`);
-    const reserved = invitation.reserved.filter((each) => each.host !== host);
-    if (reserved.length < invitation.reserved.length)
-      this.#update(invitation, { reserved, joined: [...new Set([...invitation.joined, host])] });
-  }
-
-  #isMember(host: string): boolean {
-    return this.#options.members().hosts.some((monitor) => splitAddress(monitor).host === host);
-  }
-
-  #update(invitation: Stored, change: Partial<Stored>): void {
-    this.#save(this.#stored.map((each) => (each === invitation ? { ...each, ...change } : each)));
-  }
-
-  #rotations(): number {
-    return this.#options.keyring().reduce((sum, { number }) => sum + number, 0);
+    const changed = { ...invitation, uses: [...uses.filter((each) => each !== earlier), use] };
+    this.#save(this.#stored.map((each) => (each === invitation ? changed : each)));
   }
 
   #save(invitations: readonly Stored[]): void {
@@ -163,6 +146,10 @@ export class Invitations {
     this.#stored = stored;
     this.#file.save(stored);
   }
+}
+
+function usedBy(uses: Stored['uses']): string {
+  return `it has been used by ${uses.map(({ host, from }) => (host === from ? host : `${host} (from ${from})`)).join(', ')}`;
 }
 
 function refusal(problem: string, check = ''): AppError {

@@ -32,7 +32,7 @@ export interface JoiningOptions {
   readonly tcp: Tcp;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
-  readonly log: Pick<Log, 'warn'>;
+  readonly log: Pick<Log, 'info' | 'warn'>;
 }
 
 export class Joining implements JoinControl {
@@ -47,7 +47,8 @@ export class Joining implements JoinControl {
       ...options,
       file: join(dirname(file.started.config.stateFile), 'invitations.json'),
       level: () => cluster.level(),
-      keyring: credentials.keyring,
+      monitorKey: () => file.loaded.config.tls?.key ?? null,
+      rotations: () => credentials.keyring().reduce((sum, { number }) => sum + number, 0),
       members: () => this.members(),
       running: () =>
         cluster.snapshot().monitors.flatMap((each) => (each.isLive ? splitAddress(each.monitor).host : [])),
@@ -65,8 +66,8 @@ export class Joining implements JoinControl {
     return this.#invitations.add(invitation);
   }
 
-  respond(request: JoinRequest): Promise<OfferDocument> {
-    return this.#invitations.respond(request);
+  respond(request: JoinRequest, from: string): Promise<OfferDocument> {
+    return this.#invitations.respond(request, from);
   }
 
   /** Raises the flag at most once for each state of the members, and only if root can verify them. */

@@ -15,19 +15,27 @@ export interface Step {
   undo(): Promise<unknown>;
 }
 
-/** @throws AppError E_SETUP, after it has undone the steps */
-export async function applySteps(steps: readonly Step[]): Promise<void> {
+/** `interruption` takes effect between two steps. Throws AppError E_SETUP, after it has undone the steps. */
+export async function applySteps(steps: readonly Step[], interruption?: AbortSignal): Promise<void> {
   for (const [index, step] of steps.entries()) {
+    if (interruption?.aborted === true) throw await undone(steps.slice(0, index), interruption.reason);
     await step.apply().catch(async (cause: unknown) => {
-      const remaining = await undoSteps(steps.slice(0, index + 1));
-      const remedy = cause instanceof AppError ? cause.hint : (REMEDIES[errorCode(cause)] ?? 'Repeat the command.');
-      const state = remaining.length === 0 ? 'Nothing was changed.' : `Not undone: ${remaining.join('; ')}.`;
-      throw new AppError('E_SETUP', `cannot ${step.text}: ${errorMessage(cause)}`, {
-        cause,
-        hint: `${state} ${remedy}`,
-      });
+      throw await undone(steps.slice(0, index + 1), cause, `cannot ${step.text}: `);
     });
   }
+}
+
+/** Undoes the steps, and returns the error that reports both the cause and the state of this host. */
+export async function undone(
+  steps: readonly Pick<Step, 'text' | 'undo'>[],
+  cause: unknown,
+  prefix = '',
+): Promise<AppError> {
+  const remaining: string[] = [];
+  for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
+  const remedy = cause instanceof AppError ? cause.hint : (REMEDIES[errorCode(cause)] ?? 'Repeat the command.');
+  const state = remaining.length === 0 ? 'Nothing was changed.' : `Not undone: ${remaining.join('; ')}.`;
+  return new AppError('E_SETUP', prefix + errorMessage(cause), { cause, hint: `${state} ${remedy}` });
 }
 
 const REMEDIES: Readonly<Record<string, string>> = {
@@ -37,13 +45,6 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EACCES: 'Run the command as root. The files of a server, and their directory, must belong to its user.',
   EPERM: 'Run the command as root. If the file is immutable, see chattr -i.',
 };
-
-/** Returns the steps that could not be undone. */
-export async function undoSteps(steps: readonly Step[]): Promise<readonly string[]> {
-  const remaining: string[] = [];
-  for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
-  return remaining;
-}
 
 /**
  * Plans, applies and undoes steps as the user whose directory they change. That user could plant symbolic links there,

@@ -389,16 +389,18 @@ export const invitationBody = {
     hosts: z.int(HOSTS_ERROR).check(z.gte(1, HOSTS_ERROR), z.lte(MAX_MEMBERS, HOSTS_ERROR)),
     /** How long it is valid, from `1s` to `30d`. */
     expires: durationField('1s', '30d'),
+    /** An HMAC-SHA256 of `key` and `content` with the private key of this monitor's certificate, in hex. */
+    proof: hexField(64),
   }),
-  example: `{"key": "${'5e'.repeat(32)}", "content": "3q2-7w", "hosts": 2, "expires": "1h"}`,
+  example: `{"key": "${'5e'.repeat(32)}", "content": "3q2-7w", "hosts": 2, "expires": "1h", "proof": "${'5e'.repeat(32)}"}`,
   maxBytes: 4 * 1024 * 1024,
-  secrets: ['key', 'content'],
+  secrets: ['key', 'content', 'proof'],
 };
 
 export const joinBody = {
   schema: z.strictObject({
-    /** `offer` fetches the invitation; `probe` tests `ports`; `reserve` holds one of the token's places for a minute; `finish` counts a host that has joined. */
-    step: z.enum(['offer', 'probe', 'reserve', 'finish'], 'must be offer, probe, reserve or finish'),
+    /** `offer` takes one of the token's places, and fetches the invitation; `probe` tests `ports`; `finish` closes the place of a host that has joined. */
+    step: z.enum(['offer', 'probe', 'finish'], 'must be offer, probe or finish'),
     /** Identifies the invitation; 16 hex digits. */
     invitation: hexField(16),
     /** The joining host. */

@@ -15,7 +15,7 @@ import { groupDocumentSchema, groupsDocumentSchema } from '../../api/group.js';
 import { eventsDocumentSchema, historyDocumentSchema } from '../../api/history.js';
 import { hostDocumentSchema, withGroupsNamed } from '../../api/host.js';
 import { jobDocumentSchema } from '../../api/job.js';
-import { membersDocumentSchema, offerDocumentSchema } from '../../api/join.js';
+import { membersDocumentSchema, offerDocumentSchema, type JoinRequest } from '../../api/join.js';
 import { keysDocument, keysDocumentSchema } from '../../api/keys.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 import { addChange, hostChange, removeChange, resolveServer } from '../../api/member-changes.js';
@@ -524,7 +524,7 @@ export const ROUTES: readonly Route[] = [
     summary: 'Serves an invitation to a host that proves that it has the token. Used by `ts join`.',
     body: joinBody,
     response: offerDocumentSchema,
-    handle: ({ supervisor }, request) => supervisor.joining.respond(request),
+    handle: serveInvitation,
   }),
   route({
     method: 'GET',
@@ -632,6 +632,17 @@ async function submitOperation(call: Call, { yes, dry_run, ...request }: z.outpu
       outcome: 'submitted',
     });
   return result;
+}
+
+/** Each fetch of an invitation appears in the history of every group, because it reveals their passwords. */
+async function serveInvitation({ supervisor, request: { socket } }: Call, request: JoinRequest) {
+  const sender = plainAddress(socket.remoteAddress ?? '?');
+  const offer = await supervisor.joining.respond(request, sender);
+  if (request.step !== 'offer') return offer;
+  const entry = { port: 'HTTP', by: null, from: joinAddress(sender, socket.remotePort ?? 0), durationMs: 0 } as const;
+  const use = { request: 'an invitation', args: `(to join as ${request.host})`, outcome: 'done' };
+  for (const group of supervisor.groupNames()) supervisor.recordRequest({ ...entry, ...use, group });
+  return offer;
 }
 
 function operationIdOf({ request }: Call): number {

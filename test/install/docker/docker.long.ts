@@ -9,7 +9,7 @@ const HOOK_TIMEOUT_MS = 1_200_000;
 const BLOCKS = fencedBlocks(readText('docker/README.md'), '').filter((block) => block.includes('docker compose '));
 const [UP = '', SHOW = '', KILL = '', START = '', INVITE = '', ADD = '', REPLACE = '', REMOVE = '', PASSWORD = ''] =
   BLOCKS;
-const TOKEN = /[\da-f]{8}-[\da-f]{32}/;
+const TOKEN = /\b[\da-f]{32}\b/;
 const DEADLINE_MS = 420_000;
 
 describe('three hosts in containers, started as docker/README.md says', function () {

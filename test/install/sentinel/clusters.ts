@@ -16,7 +16,7 @@ export interface Supervisor {
 export const QUORATE: Supervisor = {
   async form([first, ...others]) {
     const invitation = await first.run(asTyped(`ts setup --group ${GROUP}`, []));
-    for (const host of others) await host.run(asTyped(`ts join ${first.address} TOKEN`, [invitation]));
+    for (const host of others) await host.run(asTyped(`ts join ${first.address}`, [invitation]));
     await first.until('ts show server');
     return (await first.run('cat /etc/quorate/redis-password')).trim();
   },

@@ -21,12 +21,13 @@ export async function ts(...args: string[]): Promise<{ code: number; stdout: str
   return { code, stdout, stderr };
 }
 
-/** Runs `ts` as a process. The first time that it prints the text of a request, that request's function is called. */
+/** Runs `ts` as a process. The first time that it prints the text of a request, that request's function is called. `token` is for `ts join`. */
 export async function tsWithOperator(
   args: readonly string[],
   requests: Readonly<Record<string, (child: ChildProcess) => unknown>>,
+  token = '',
 ): Promise<{ code: number | null; output: string }> {
-  const child = spawn(join(ROOT, 'bin/ts'), args);
+  const child = spawn(join(ROOT, 'bin/ts'), args, { env: { ...process.env, QUORATE_TOKEN: token } });
   const pending = new Map(Object.entries(requests));
   let output = '';
   const read = (bytes: Buffer): void => {
@@ -36,6 +37,11 @@ export async function tsWithOperator(
   for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
   await once(child, 'close');
   return { code: child.exitCode, output };
+}
+
+/** The token that `ts setup` or `ts invite` has printed; undefined if there is none. */
+export function tokenIn(output: string): string | undefined {
+  return /^ +([\da-f]{32})\r*$/m.exec(output)?.[1];
 }
 
 /** Runs a program of bin/ until it ends. */

@@ -1,3 +1,4 @@
+import type { ChildProcess } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -7,7 +8,7 @@ import { connect } from 'node:tls';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { createKey } from '../../../src/cli/commands/setup/authority.js';
-import { ts, tsWithOperator } from '../../kit/process/programs.js';
+import { tokenIn, ts, tsWithOperator } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -27,25 +28,33 @@ describe('a cluster that is made with ts setup and ts join', () => {
     };
 
   /** Runs the command for host n. There is no systemd here, so the monitor is started when the command asks for it. */
-  function run(n: number, words: readonly string[], atStart: 'start' | 'interrupt' | 'wait' = 'start') {
+  function run(
+    n: number,
+    words: readonly string[],
+    atStart: 'start' | 'wait' | NodeJS.Signals = 'start',
+    given = token,
+  ) {
     const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config(n)];
     const server = words.includes('--arbiter') ? [] : ['--server-config', redisConf(n)];
-    return tsWithOperator([...words, ...host, '--timeout', '60', ...server], {
-      'Start the monitor now': (child) => {
-        if (atStart === 'interrupt') child.kill('SIGINT');
-        if (atStart === 'start') void site.launch(n, 'quorated', config(n));
-      },
-    });
+    const onStart = (child: ChildProcess): void => {
+      if (atStart === 'start') void site.launch(n, 'quorated', config(n));
+      else if (atStart !== 'wait') child.kill(atStart);
+    };
+    return tsWithOperator(
+      [...words, ...host, '--timeout', '60', ...server],
+      { 'Start the monitor now': onStart },
+      given,
+    );
   }
 
-  const joining = (given = token) => ['join', site.address(1), given, '--yes'];
+  const joining = () => ['join', site.address(1), '--yes'];
 
   async function invite(...options: string[]): Promise<string> {
     return (JSON.parse((await ts('invite', '--json', ...options, ...config(1))).stdout) as { token: string }).token;
   }
 
   /** The command must fail with this message, and leave host n as it was. */
-  async function expectRefusal(n: number, words: readonly string[], message: RegExp): Promise<void> {
+  async function expectRefusal(n: number, words: readonly string[], message: RegExp, given = token): Promise<void> {
     const state = async () => [
       readFileSync(redisConf(n), 'utf8'),
       readdirSync(site.server(n).dir),
@@ -53,7 +62,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
       existsSync(etc(n)),
     ];
     const before = await state();
-    const { code, output } = await run(n, words);
+    const { code, output } = await run(n, words, 'SIGINT', given);
     expect(output).to.match(message);
     expect(code).to.be.above(0);
     expect(await state()).to.deep.equal(before);
@@ -97,7 +106,12 @@ describe('a cluster that is made with ts setup and ts join', () => {
     expect(readdirSync(dir).toSorted()).to.deep.equal(['redis.conf', 'redis.log']);
   });
 
-  it('is set up around the running server, also after an interruption, and keeps its data', async () => {
+  it('undoes everything if it is interrupted', async () => {
+    await expectRefusal(1, ['setup', '--yes'], /interrupted \[E_SETUP]\nNothing was changed/);
+    expect(await site.server(1).cli('SET', 'kept', 'yes')).to.equal('OK');
+  });
+
+  it('is set up around the running server, also after it was killed, and keeps its data', async () => {
     const { pid } = site.server(1);
     const original = readFileSync(redisConf(1), 'utf8');
     const words = ['setup', '--group', GROUP, '--yes'];
@@ -105,12 +119,13 @@ describe('a cluster that is made with ts setup and ts join', () => {
     const key = createKey();
     mkdirSync(etc(1), { mode: 0o751 });
     writeFileSync(etc(1, 'ca.key'), key, { mode: 0o600 });
-    expect((await run(1, words, 'interrupt')).output).to.include('To continue, repeat the command');
+    await run(1, words, 'SIGKILL');
     expect(readFileSync(etc(1, 'ca.key'), 'utf8')).to.equal(key);
     const secret = readFileSync(etc(1, 'secret'), 'utf8');
     const { code, output } = await run(1, words);
-    token = /join 127\.0\.5\.1 (\S+)/.exec(output)?.[1] ?? output;
-    expect([code, token.length], output).to.deep.equal([0, 41]);
+    token = tokenIn(output) ?? output;
+    expect([code, token.length], output).to.deep.equal([0, 32]);
+    expect(output).to.match(/^ +ts join 127\.0\.5\.1$/m);
     expect(readFileSync(etc(1, 'secret'), 'utf8')).to.equal(secret);
     expect(readFileSync(`${redisConf(1)}.before-quorate`, 'utf8')).to.equal(original);
     expect([await redis(1, 'GET', 'kept'), await redis(1, 'SET', 'a', 'b'), site.server(1).pid]).to.deep.equal([
@@ -131,26 +146,24 @@ describe('a cluster that is made with ts setup and ts join', () => {
     const stored = readFileSync(file, 'utf8');
     const [{ content = '' } = {}] = JSON.parse(stored) as { content?: string }[];
     expect(content.length).to.be.above(1000);
-    for (const hidden of [token.slice(9), password(), 'PRIVATE KEY'])
+    for (const hidden of [token, password(), 'PRIVATE KEY'])
       expect(stored + Buffer.from(content, 'base64url').toString('latin1')).not.to.include(hidden);
   });
 
   it('refuses a wrong, an incomplete and an expired token @long', async () => {
     const shortLived = await invite('--expires', '1s');
-    await expectRefusal(
-      2,
-      joining(token.replace(/.$/, (last) => (last === '0' ? '1' : '0'))),
-      /does not know this token/,
-    );
-    await expectRefusal(2, joining(token.slice(0, -1)), /malformed or incomplete/);
-    await waitFor('the expiry', async () => (await run(2, [...joining(shortLived), '--dry-run'])).code !== 0);
-    await expectRefusal(2, joining(shortLived), /it expired at .*\n.*ts invite/);
+    const wrong = token.replace(/.$/, (last) => (last === '0' ? '1' : '0'));
+    await expectRefusal(2, joining(), /does not know this token/, wrong);
+    await expectRefusal(2, joining(), /malformed or incomplete/, token.slice(0, -1));
+    await expectRefusal(2, [...joining(), token], /too many arguments/);
+    await waitFor('the expiry', async () => (await run(2, [...joining(), '--dry-run'], 'wait', shortLived)).code !== 0);
+    await expectRefusal(2, joining(), /it expired at .*\n.*ts invite/, shortLived);
   });
 
   it('refuses a closed port, a port in use, and a server with other data @long', async () => {
     await expectRefusal(
       2,
-      ['join', `${site.address(1)}:8380`, token],
+      ['join', `${site.address(1)}:8380`],
       /cannot reach .*:8380: connection refused.*\n.*firewall/,
     );
     const sentinel = createServer().listen(26_379, site.address(2));
@@ -158,9 +171,9 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await expectRefusal(3, joining(), /has 1 key, .*\n.*--replace-data/);
   });
 
-  it('is joined by two hosts at once, of which one was interrupted, and one keeps a copy of its data', async () => {
+  it('is joined by two hosts at once, of which one was killed, and one keeps a copy of its data', async () => {
     expect((await run(2, [...joining(), '--dry-run'])).output).to.include('min-replicas-to-write 1000000');
-    await run(2, joining(), 'interrupt');
+    await run(2, joining(), 'SIGKILL');
     const results = await Promise.all([run(2, joining()), run(3, [...joining(), '--replace-data'])]);
     for (const { code, output } of results) expect(code, output).to.equal(0);
     await site.settle([1, 2, 3]);
@@ -169,7 +182,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
   });
 
   it('refuses the used token to a third host, but lets a member repeat its command', async () => {
-    await expectRefusal(5, joining(), /it has been used by 127\.0\.5\.[23], 127\.0\.5\.[23]/);
+    await expectRefusal(5, joining(), /it has been used by 127\.0\.5\.[23].*, 127\.0\.5\.[23]/);
     const { code, output } = await run(2, joining(), 'wait');
     expect([code, output.split('\n').at(-2)]).to.deep.equal([
       0,
@@ -177,9 +190,28 @@ describe('a cluster that is made with ts setup and ts join', () => {
     ]);
   });
 
-  it('refuses a token of another cluster, and a second setup @long', async () => {
-    expect((await run(2, joining(`00000000${token.slice(8)}`))).output).to.include('belongs to another cluster');
-    expect((await run(2, ['setup', '--yes'])).output).to.include('belongs to a cluster already');
+  it('shows each use of the token in the history', async () => {
+    const { stdout } = await ts('history', ...config(2));
+    for (const n of [2, 3]) expect(stdout).to.include(`requested an invitation (to join as ${site.address(n)})`);
+  });
+
+  it('changes nothing in a second setup, on any host', async () => {
+    for (const n of [1, 2]) {
+      const { code, output } = await run(n, ['setup', '--group', GROUP, '--json'], 'wait');
+      expect(code, output).to.equal(0);
+      expect(output).to.include('"changes": []').and.not.include('token');
+    }
+  });
+
+  it('refuses to join a host of another cluster, and a group that it lacks @long', async () => {
+    const other = ['setup', '--yes', '--without-server', '--address', '127.0.5.9', '--data-dir', site.dataDir(5)];
+    await tsWithOperator([...other, ...config(9)], {
+      'Start the monitor now': () => site.launch(5, 'quorated', config(9)),
+    });
+    const { code, output } = await run(2, ['join', '127.0.5.9', '--yes']).finally(() => site.monitor(5).stop(3000));
+    expect(code, output).to.equal(1);
+    expect(output).to.include('127.0.5.9 belongs to another cluster');
+    expect((await run(2, ['setup', '--group', 'other'])).output).to.include('belongs to a cluster already');
   });
 
   it("copies the members to each host's file, and then has nothing to report", async () => {
@@ -213,8 +245,8 @@ describe('a cluster that is made with ts setup and ts join', () => {
   it('is joined by an arbiter after a rotation, which ends the earlier tokens @long', async () => {
     const earlier = await invite();
     expect((await ts('rotate', 'secret', ...config(1))).code).to.equal(0);
-    expect((await run(4, [...joining(earlier), '--arbiter'])).output).to.include('has been rotated since');
-    const { code, output } = await run(4, [...joining(await invite()), '--arbiter']);
+    expect((await run(4, [...joining(), '--arbiter'], 'start', earlier)).output).to.include('has been rotated since');
+    const { code, output } = await run(4, [...joining(), '--arbiter'], 'start', await invite());
     expect(code, output).to.equal(0);
     const { monitors, servers } = await site.document(1);
     expect([monitors.length, servers.length]).to.deep.equal([4, 3]);
@@ -261,12 +293,12 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await site.server(3).stop();
     for (const directory of [etc(3), site.dataDir(3)]) rmSync(directory, { recursive: true });
     await site.startServer(3, { args: ['protected-mode yes'] });
-    const words = joining(await invite());
-    await run(3, words, 'interrupt');
+    token = await invite();
+    await run(3, joining(), 'SIGKILL');
     // As if it had been interrupted earlier, before it changed the server.
     await site.server(3).stop();
     await site.startServer(3, { args: ['protected-mode yes'] });
-    const { code, output } = await run(3, words);
+    const { code, output } = await run(3, joining());
     expect(readFileSync(redisConf(3), 'utf8'), output).to.include('redis-managed.conf');
     expect([code, await redis(3, 'GET', 'kept')], output).to.deep.equal([0, 'yes']);
   });

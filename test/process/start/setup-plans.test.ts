@@ -40,10 +40,15 @@ describe('the plan of a join', () => {
     const content = { config, authority: await createAuthority(Date.now()), files, addressed: [], descriptions: {} };
     const servers = 'released' in groups ? {} : { main: [`${other}:6379`] };
     const members = { hosts: [`${other}:26379`], servers, admissions: [] };
-    const inviter = { offer: async () => ({ content, members, running: [other] }), closedPorts: async () => [] };
     const options = { config: file(), dataDir: at(), address: freshHost(), ...given } as JoinOptions;
+    const ends = { monitor: { host: other, port: 8379 }, self: options.address ?? '' };
+    const inviter = {
+      ...ends,
+      offer: async () => ({ content, members, running: [other] }),
+      closedPorts: async () => [],
+    };
     const host = new Host({ stdout: SILENT, stderr: SILENT, env: {} }, options, 'join');
-    return whileListening(other, [26_379, 8379, 6379], () => planJoin(host, options, inviter, other));
+    return whileListening(other, [26_379, 8379, 6379], () => planJoin(host, options, inviter));
   }
 
   afterEach(stopAllRedis);

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { tsWithOperator } from '../../kit/process/programs.js';
+import { tokenIn, tsWithOperator } from '../../kit/process/programs.js';
 
 describe('ts setup and ts join with servers that accept only TLS', () => {
   let site: Site;
@@ -12,14 +12,17 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
   let token = '';
 
   const etc = (n: number, name = ''): string => join(site.dir, `etc-${n}`, name);
-  const joining = (n: number) => run(n, 'join', site.address(1), token);
+  const joining = (n: number) => run(n, 'join', site.address(1));
 
   async function run(n: number, ...words: readonly string[]) {
     const config = ['--config', etc(n, 'quorate.yaml')];
     const host = ['--address', site.address(n), '--data-dir', site.dataDir(n), ...config];
     const server = ['--server-config', join(site.server(n).dir, 'redis.conf')];
     const requests = { 'Start the monitor now': () => site.launch(n, 'quorated', config) };
-    return { n, ...(await tsWithOperator([...words, '--yes', '--timeout', '60', ...host, ...server], requests)) };
+    return {
+      n,
+      ...(await tsWithOperator([...words, '--yes', '--timeout', '60', ...host, ...server], requests, token)),
+    };
   }
 
   before(async () => {
@@ -43,7 +46,7 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
     const { code, output } = await setUp();
     expect(code, output).to.equal(0);
     expect(readFileSync(etc(1, 'quorate.yaml'), 'utf8')).not.to.include('verify');
-    token = / join \S+ (\S{41})$/m.exec(output)?.[1] ?? output;
+    token = tokenIn(output) ?? output;
   });
 
   it('refuses a server with a certificate for other hosts, and one without TLS', async () => {

@@ -88,6 +88,7 @@ esac
     expect(readFileSync(at('calls'), 'utf8').trim().split('\n')).to.deep.equal([
       'disable --now sentinel.service',
       'disable --now quorated',
+      'stop quorate-*',
       'start sentinel.service',
       'enable sentinel.service',
     ]);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { tsWithOperator } from '../../kit/process/programs.js';
+import { tokenIn, tsWithOperator } from '../../kit/process/programs.js';
 
 export const HOSTS = [1, 2, 3];
 
@@ -57,13 +57,17 @@ export class TakeoverSite extends Site {
   /** Sets host 1 up, or joins another. There is no systemd here, so this stops and starts what the command asks for. */
   async replace(n: number, ...options: readonly string[]): Promise<{ code: number | null; output: string }> {
     const config = ['--config', this.etc(n, 'quorate.yaml')];
-    const command = n === 1 ? ['setup'] : ['join', this.address(1), this.#token];
+    const command = n === 1 ? ['setup'] : ['join', this.address(1)];
     const own = ['--from', this.conf(n), '--data-dir', this.dataDir(n), '--timeout', '60', '--yes', ...config];
-    const { code, output } = await tsWithOperator([...command, ...own, ...options], {
-      'Stop the Sentinel of': () => this.monitor(n).stop(3000),
-      'Start the monitor now': () => this.#startOnce(n, config),
-    });
-    this.#token = / join \S+ (\S{41})$/m.exec(output)?.[1] ?? this.#token;
+    const { code, output } = await tsWithOperator(
+      [...command, ...own, ...options],
+      {
+        'Stop the Sentinel of': () => this.monitor(n).stop(3000),
+        'Start the monitor now': () => this.#startOnce(n, config),
+      },
+      this.#token,
+    );
+    this.#token = tokenIn(output) ?? this.#token;
     return { code, output };
   }
 

@@ -62,11 +62,6 @@ export function canSign(key: string): boolean {
   }
 }
 
-/** Eight hex digits that identify the cluster in a token. */
-export function clusterIdOf({ cert }: Authority): string {
-  return new X509Certificate(cert).fingerprint256.replaceAll(':', '').slice(0, 8).toLowerCase();
-}
-
 export interface Subject {
   /** A host name or an IP address. */
   readonly host: string;

@@ -53,7 +53,7 @@ export interface LocalServer extends FoundServer {
 /** Whether this host creates the cluster, or joins one. */
 type Command = 'setup' | 'join';
 
-export const MEMBERS_NAME = 'members.yaml';
+const MEMBERS_NAME = 'members.yaml';
 
 export class Host {
   /** The absolute path of quorate.yaml. */
@@ -181,6 +181,21 @@ export class Host {
     };
   }
 
+  /**
+   * A line for each running server that a member's file does not list.
+   * @throws AppError E_SETUP if `--server-config` names such a server
+   */
+  async unusedServers(): Promise<readonly string[]> {
+    const { groups = [], address = '' } = this.own?.config ?? {};
+    const isUsed = ({ engine, port }: LocalServer) =>
+      groups.some((group) => group.engine === engine && localPortOf(group, address) === port);
+    const unused = (await this.findServers()).filter((server) => !isUsed(server));
+    if (unused[0] === undefined || this.#options.serverConfig === undefined) return unused.map(unusedText);
+    throw new AppError('E_SETUP', `this host has joined without ${unused[0].title}, which cannot be added later`, {
+      hint: `Nothing was changed. Run ts remove host ${address} on another host, remove Quorate from this one (docs/guides/uninstall.md), and join again.`,
+    });
+  }
+
   async findServers(): Promise<readonly LocalServer[]> {
     const configFiles = (this.#options.serverConfig ?? []).map((file) => resolve(file));
     const searches = ENGINE_NAMES.map(async (engine) => {
@@ -194,6 +209,10 @@ export class Host {
     });
     return (await Promise.all(searches)).flat();
   }
+}
+
+export function unusedText({ title }: LocalServer): string {
+  return `Check: ${title} belongs to no group, so Quorate does not supervise it`;
 }
 
 function wouldExpose(exposed: readonly string[]): AppError {

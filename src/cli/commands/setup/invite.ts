@@ -3,6 +3,7 @@
 import { hostname } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
 import { MAX_MEMBERS } from '../../../../sentinel/index.js';
+import { invitationProof } from '../../../api/join.js';
 import { doneDocumentSchema } from '../../../api/change.js';
 import { credentialFiles, readKeyring, valuesIn } from '../../../config/credential-files.js';
 import { referencedKeys } from '../../../config/file/referenced-files.js';
@@ -18,10 +19,9 @@ import { withMonitor, type ChangeOptions, type CommonOptions } from '../../clien
 import type { Io } from '../../terminal/io.js';
 import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
-import { clusterIdOf } from './authority.js';
 import { ConfigText } from './config-text.js';
-import { localPortOf, MEMBERS_NAME, readAuthority, setupOf } from './host.js';
-import { createToken, lockContent, readChosenToken, type Content, type Token } from './token.js';
+import { localPortOf, readAuthority, setupOf } from './host.js';
+import { createToken, isSharedName, lockContent, readChosenToken, type Content, type Token } from './token.js';
 
 export interface InviteOptions {
   readonly hosts: string | undefined;
@@ -70,17 +70,20 @@ export function localMonitorOf({ path, config }: HostFile): CommonOptions {
 /** `text` tells the operator what to run. */
 export async function issue(io: Io, file: HostFile, { hosts, expires, chosen }: Terms) {
   const content = await contentOf(io, file);
-  const token = chosen ?? createToken(clusterIdOf(content.authority));
-  const body = { key: token.key, content: lockContent(token, content), hosts, expires };
+  const token = chosen ?? createToken();
+  const invitation = { key: token.key, content: lockContent(token, content) };
+  const body = { ...invitation, hosts, expires, proof: invitationProof(file.config.tls?.key ?? '', invitation) };
   await withMonitor(io, localMonitorOf(file), (client) =>
     client.change('POST', '/api/v1/invitations', { body, read: doneDocumentSchema }),
   );
   const { address: host, httpPort } = file.config;
   const address = httpPort === HTTP_PORT ? host : joinAddress(host, httpPort);
-  const command = `${io.programName ?? 'ts'} join ${address} ${chosen === null ? token.text : '--token-file FILE'}`;
-  const where = hosts === 1 ? 'the new host' : `each of ${hosts} new hosts`;
-  const text = `Within ${expires}, run this on ${where}. Keep it private: it gives access to all data.\n\n  ${command}\n`;
-  return { address, token: token.text, command, text };
+  const command = `${io.programName ?? 'ts'} join ${address}${chosen === null ? '' : ' --token-file FILE'}`;
+  const where = hosts === 1 ? 'the new host' : `each of the ${hosts} other hosts`;
+  const asked = `It asks for this token. Keep the token private: it gives access to all data.\n\n  ${token.text}\n`;
+  const text = `Within ${expires}, run this on ${where}:\n\n  ${command}\n${chosen === null ? `\n${asked}` : ''}`;
+  // A token of the operator's own choice stays out of the logs of a playbook.
+  return { address, ...(chosen === null && { token: token.text }), command, text };
 }
 
 async function contentOf(io: Io, file: HostFile): Promise<Content> {
@@ -116,17 +119,6 @@ function withWatchdogs(file: HostFile, groups: readonly RunningGroup[]): ConfigT
   return text;
 }
 
-/** The names of the files that each host has for itself. */
-const RESERVED_NAMES = [
-  'ca.key',
-  'ca.pem',
-  'monitor.key',
-  'monitor.pem',
-  'quorate.yaml',
-  'redis-managed.conf',
-  MEMBERS_NAME,
-];
-
 /** With the credentials in force, which a rotation may not have saved yet. Certificates and their keys are not shared. */
 function sharedFilesOf(file: HostFile): Content['files'] {
   const keyring = readKeyring(file.config);
@@ -143,10 +135,11 @@ function sharedFilesOf(file: HostFile): Content['files'] {
     .map(({ path, file: named }) => ({ key: [...path], source: resolve(dirname(file.path), named) }));
   const sources = [...new Set(shared.map(({ source }) => source))];
   return sources.map((source, index) => {
-    const taken = [...RESERVED_NAMES, ...sources.slice(0, index).map((each) => basename(each))];
+    const name = basename(source);
+    const isFree = isSharedName(name) && !sources.slice(0, index).some((each) => basename(each) === name);
     return {
       keys: shared.filter((each) => each.source === source).map(({ key }) => key),
-      name: taken.includes(basename(source)) ? `${index}-${basename(source)}` : basename(source),
+      name: isFree ? name : `${index}-${name.replace(/[^\w.-]/g, '_').slice(-100)}`,
       text:
         rotated
           .get(source)

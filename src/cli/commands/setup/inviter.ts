@@ -11,26 +11,25 @@ import { LEVELS } from '../../../platform/version.js';
 import { levelsText } from '../../../texts/level-text.js';
 import { createMonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
-import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { unlockContent, type Content, type Token } from './token.js';
 
 export type Invited = Pick<Offer, 'members' | 'running'> & { readonly content: Content };
 
-/** Outlasts the reservation of a host whose join has failed. */
-const RESERVE_POLICY = { codes: ['E_BUSY', 'E_UNREACHABLE'], timeoutMs: 120_000, everyMs: 1000 } as const;
-
 /** The methods throw AppError E_TOKEN, E_UNREACHABLE or E_BAD_ANSWER. */
 export class Inviter {
+  readonly monitor: Address;
+  /** The address under which this host takes one of the token's places. */
+  readonly self: string;
   readonly #io: Io;
-  readonly #monitor: Address;
   readonly #token: Token;
   #invited: Promise<Invited> | undefined;
 
-  constructor(io: Io, monitor: Address, token: Token) {
+  constructor(io: Io, monitor: Address, token: Token, self: string) {
+    this.monitor = monitor;
     this.#io = io;
-    this.#monitor = monitor;
     this.#token = token;
+    this.self = self;
   }
 
   /** Fetches the invitation, once. */
@@ -43,19 +42,13 @@ export class Inviter {
     return (await this.#request({ step: 'probe', host, ports })).closed;
   }
 
-  /** Holds one of the token's places for a while. If other hosts hold all, it waits for the outcome of their joins. */
-  async reserve(host: string): Promise<void> {
-    await retry(this.#io, RESERVE_POLICY, () => this.#request({ step: 'reserve', host, ports: [] }));
-  }
-
-  /** Counts this host against the token. */
-  async finish(host: string): Promise<void> {
-    await this.#request({ step: 'finish', host, ports: [] });
+  /** Closes this host's place. Never rejects: the host has joined, whatever has become of the invitation. */
+  async finish(): Promise<void> {
+    await this.#request({ step: 'finish', host: this.self, ports: [] }).catch(() => undefined);
   }
 
   async #fetchOffer(): Promise<Invited> {
-    // In a takeover, the address of this host depends on the response.
-    const offer = await this.#request({ step: 'offer', host: 'localhost', ports: [] });
+    const offer = await this.#request({ step: 'offer', host: this.self, ports: [] });
     const { level } = offer;
     if (level !== null && (level < LEVELS.oldest || level > LEVELS.newest)) {
       const message = `the cluster is at feature level ${level}, but this version of Quorate supports only ${levelsText(LEVELS)}`;
@@ -69,7 +62,7 @@ export class Inviter {
   }
 
   async #request(given: Pick<JoinRequest, 'step' | 'host' | 'ports'>): Promise<Offer> {
-    const [{ key }, own, monitor] = [this.#token, createSealKey(), this.#monitor];
+    const [{ key }, own, monitor] = [this.#token, createSealKey(), this.monitor];
     const request = { ...given, invitation: invitationId(key), public_key: own.publicKey };
     // The certificate cannot be verified yet. The response proves its origin by being sealed with the token.
     const operator = { name: operatorName(this.#io.env), key: null, secrets: [], tls: { ca: null, isVerified: false } };
@@ -96,8 +89,12 @@ export class Inviter {
   }
 
   #impostor(): AppError {
-    return new AppError('E_BAD_ANSWER', `${this.#monitor.host} has responded, but does not know the token`, {
-      hint: 'Nothing was changed. Check the address: another machine may be posing as that host.',
-    });
+    return new AppError(
+      'E_BAD_ANSWER',
+      `${this.monitor.host} has responded, but not with an invitation for this token`,
+      {
+        hint: 'Nothing was changed. Check the address: another machine may be posing as that host.',
+      },
+    );
   }
 }

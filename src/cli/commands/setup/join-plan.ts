@@ -1,7 +1,6 @@
 // Plans the files and the servers of a joining host from its invitation, and tests the network in both directions.
 
 import { existsSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import type { MonitorConfig } from '../../../config/config.js';
@@ -9,22 +8,22 @@ import { referencedKeys } from '../../../config/file/referenced-files.js';
 import type { HostFile } from '../../../config/load.js';
 import { admittedBy } from '../../../config/permits.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
-import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
-import { localAddressTowards } from '../../../platform/endpoint/own-address.js';
+import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
-import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
 import { AppError } from '../../../platform/errors.js';
-import { clusterIdOf } from './authority.js';
+import type { Authority } from './authority.js';
 import { BorrowedFiles } from './borrowed-files.js';
 import { ConfigText, trustedMembers, type Members } from './config-text.js';
-import { localPortOf, readAuthority, type Host, type HostOptions, type LocalServer } from './host.js';
+import { localPortOf, readAuthority, unusedText, type Host, type HostOptions, type LocalServer } from './host.js';
 import type { Inviter } from './inviter.js';
-import { localAddressFor, requireFree, requireOwn, whileListening } from './network.js';
+import { localAddressFor, requireFree, whileListening } from './network.js';
+import { GUARDED_PORTS } from './service.js';
 import type { Content } from './token.js';
 
 export interface JoinOptions extends HostOptions {
   readonly from: string | undefined;
   readonly tokenFile: string | undefined;
+  /** True: only vote. False: only vote if this host has no server. By default, a host without a server is refused. */
   readonly arbiter: boolean | undefined;
   readonly replaceData: boolean | undefined;
 }
@@ -33,13 +32,13 @@ export interface JoinPlan extends Preparation {
   readonly file: HostFile;
 }
 
-type Source = Pick<Inviter, 'offer' | 'closedPorts'>;
+type Source = Pick<Inviter, 'monitor' | 'self' | 'offer' | 'closedPorts'>;
 
-/** `other` is the inviting host, as the operator gave it. Changes nothing. */
-export async function planJoin(host: Host, options: JoinOptions, inviter: Source, other: string): Promise<JoinPlan> {
-  const address = host.own?.config.address ?? (await requireOwn(options.address ?? (await guessAddress(other))));
+/** Changes nothing. */
+export async function planJoin(host: Host, options: JoinOptions, inviter: Source): Promise<JoinPlan> {
+  const address = inviter.self;
   const { content, members, running } = await inviter.offer();
-  requireCluster(host, clusterIdOf(content.authority));
+  requireCluster(host, content.authority);
   if (running.includes(address) && host.own === null) {
     throw new AppError('E_SETUP', `the cluster has a running host at ${address} already`, {
       hint: 'Nothing was changed. Run the command on the new host, or add --address with another address of it.',
@@ -50,8 +49,10 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const { config } = host.load(text.toString());
   // The file still lists a group that has been released.
   const led = config.groups.filter(({ name, isWatched }) => !isWatched && name in members.servers);
-  const servers =
-    options.arbiter === true ? new Map<string, LocalServer>() : matchServers(led, await host.findServers());
+  const found = options.arbiter === true ? [] : await host.findServers();
+  const servers = matchServers(led, found);
+  const needsServer = options.arbiter === undefined && (led.length > 0 || options.serverConfig !== undefined);
+  if (needsServer && servers.size === 0) throw noServer(led);
   const ids = new Map([...servers].map(([name, { port }]) => [name, joinAddress(address, port)]));
   const admitted = members.admissions.flatMap((each) => admittedBy(content.authority, each));
   text.setMembers(config, withServers(trustedMembers(config, members, admitted), ids, address));
@@ -62,7 +63,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
     text.setAll(['groups', index, 'tls'], borrowed.placeAll(files));
   }
   const file = host.planConfig(text, content.authority);
-  await requirePorts({ config: file.config, inviter, other, isNew: host.own === null });
+  await requirePorts({ config: file.config, inviter, isNew: host.own === null });
   const request = {
     address,
     directory: host.directory,
@@ -81,23 +82,17 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
     const ofGroup = { group, description, hasVirtualAddress: content.addressed.includes(group.name) };
     preparations.push((await servers.get(group.name)?.planReplica({ ...request, ...ofGroup })) ?? voting);
   }
-  return { file, ...host.prepare([{ steps: [], later: [], checks: borrowed.checks() }, ...preparations]) };
+  const unused = found.filter((server) => ![...servers.values()].includes(server)).map(unusedText);
+  const checks = [...borrowed.checks(), ...unused];
+  return { file, ...host.prepare([{ steps: [], later: [], checks }, ...preparations]) };
 }
 
 /** @throws AppError E_SETUP if this host has the files of another cluster */
-export function requireCluster({ own, file }: Host, clusterId: string): void {
-  if (own === null || clusterIdOf(readAuthority(own)) === clusterId) return;
+function requireCluster({ own, file }: Host, { cert }: Authority): void {
+  if (own === null || readAuthority(own).cert === cert) return;
   throw new AppError('E_SETUP', `this host belongs to another cluster: see ${file}`, {
     hint: 'Nothing was changed. Check the host and the token. To move this host, first remove Quorate from it: docs/guides/uninstall.md',
   });
-}
-
-/** A cluster that is addressed by name knows its hosts by name. */
-async function guessAddress(other: string): Promise<string> {
-  if (!isHostName(other)) return localAddressTowards(other);
-  if ((await resolveHost(other)) === null) return requireOwn(other);
-  const [, ...domain] = other.split('.');
-  return hostname().includes('.') ? hostname() : [hostname(), ...domain].join('.');
 }
 
 /** The inviting host's file with this host's identity. A file that an earlier run has written is used instead. */
@@ -156,9 +151,12 @@ function matchServers(led: MonitorConfig['groups'], found: readonly LocalServer[
     const server = candidates.find(({ port }) => isUnique || servers.some((each) => splitAddress(each).port === port));
     return server === undefined ? [] : [[name, server] as const];
   });
-  if (matches.length > 0) return new Map(matches);
+  return new Map(matches);
+}
+
+function noServer(led: MonitorConfig['groups']): AppError {
   const wanted = led.map(({ name, engine }) => `${name} (${engine})`).join(', ');
-  throw new AppError('E_SETUP', `found no running server for ${wanted || 'any group'} on this host`, {
+  return new AppError('E_SETUP', `found no running server for ${wanted || 'any group'} on this host`, {
     hint: `Nothing was changed. Install and start it, or name its configuration file with --server-config. To vote without a server, add --arbiter.${earlierMonitorAdvice()}`,
   });
 }
@@ -172,9 +170,6 @@ function withServers({ hosts, servers }: Members, own: ReadonlyMap<string, strin
   return { hosts, servers: Object.fromEntries(lists) };
 }
 
-/** Exists from the first start of a monitor until `quorate-open`. Must match conf/systemd/quorate-gate@.service. */
-const GUARDED_PORTS = '/var/lib/quorate-gate/ports';
-
 /** A line for the hint about a server that cannot be reached; empty if no monitor has run on this host. */
 function earlierMonitorAdvice(): string {
   const advice = "If no client uses this host's servers, open their ports with: /usr/lib/quorate/bin/quorate-open";
@@ -184,13 +179,13 @@ function earlierMonitorAdvice(): string {
 interface PortTest {
   readonly config: MonitorConfig;
   readonly inviter: Source;
-  readonly other: string;
   /** Otherwise the monitor of an earlier run may be listening. */
   readonly isNew: boolean;
 }
 
 /** @throws AppError E_PORT_IN_USE, E_UNREACHABLE */
-async function requirePorts({ config, inviter, other, isNew }: PortTest): Promise<void> {
+async function requirePorts({ config, inviter, isNew }: PortTest): Promise<void> {
+  const other = inviter.monitor.host;
   const { address, respPort, httpPort } = config;
   const led = config.groups.filter(({ isWatched, engine }) => !isWatched && ['redis', 'postgres'].includes(engine));
   const portsAt = (host: string) => [respPort, httpPort, ...led.flatMap((group) => localPortOf(group, host) ?? [])];

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
+import { hostname } from 'node:os';
 import { isHostName, isLoopback, joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { isOwnAddress, localAddressTowards, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
@@ -24,6 +25,19 @@ export async function chooseAddress(io: Io, given: string | undefined): Promise<
   throw new AppError('E_USAGE', `cannot choose among the addresses of this host: ${listed}`, {
     hint: 'Add --address with the one that the other hosts should use, or with a host name.',
   });
+}
+
+/** The given address, or the one by which `other` would know this host. Throws like `requireOwn`. */
+export async function addressTowards(other: string, given: string | undefined): Promise<string> {
+  return requireOwn(given ?? (await guessAddress(other)));
+}
+
+/** A cluster that is addressed by name knows its hosts by name. */
+async function guessAddress(other: string): Promise<string> {
+  if (!isHostName(other)) return localAddressTowards(other);
+  if ((await resolveHost(other)) === null) return requireOwn(other);
+  const [, ...domain] = other.split('.');
+  return hostname().includes('.') ? hostname() : [hostname(), ...domain].join('.');
 }
 
 /** Returns the canonical form. Throws AppError E_USAGE or E_HOST_NAME. */

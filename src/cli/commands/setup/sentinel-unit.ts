@@ -5,7 +5,8 @@ import type { Address } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import type { Step } from '../../../platform/files/steps.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
-import { systemctl, type Progress } from './progress.js';
+import type { Progress } from './progress.js';
+import { systemctl } from './service.js';
 
 export interface LocalSentinel {
   /** The path of its sentinel.conf. */
@@ -34,12 +35,11 @@ export async function stopStep(sentinel: LocalSentinel, progress: Progress): Pro
   }
   const apply = async (): Promise<void> => {
     progress.say(`Stop the Sentinel of ${sentinel.file} now, and keep it from starting again.`);
-    for (
-      const untilMs = systemTimers.nowMs() + progress.timeoutMs;
-      await isListening();
-      await pause(systemTimers, POLL_MS)
-    )
+    const untilMs = systemTimers.nowMs() + progress.timeoutMs;
+    for (; await isListening(); await pause(systemTimers, POLL_MS)) {
+      progress.throwIfInterrupted();
       if (systemTimers.nowMs() >= untilMs) throw new Error('it is still running');
+    }
   };
   return wasRunning ? { text: 'wait until you have stopped Sentinel', apply, undo: () => Promise.resolve() } : null;
 }

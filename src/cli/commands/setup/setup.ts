@@ -1,12 +1,12 @@
-// `ts setup`: creates a cluster of one host around its servers, and invites the others. A repeated command keeps what
-// the interrupted one has created.
+// `ts setup`: creates a cluster of one host around its servers, and invites the others. With a list of hosts, it is the one
+// command for all of them, and joins the cluster if there is one. A repeated command does only what remains.
 
 import { resolve } from 'node:path';
 import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { HTTP_PORT, isHostName, RESP_PORT } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import { printable, printableLines } from '../../../platform/values/printable.js';
+import { printableLines } from '../../../platform/values/printable.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { plainName } from '../../../platform/values/word.js';
 import type { Io } from '../../terminal/io.js';
@@ -23,60 +23,127 @@ import {
   type HostOptions,
   type LocalServer,
 } from './host.js';
-import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.js';
+import { issue, localMonitorOf, readTerms, type InviteOptions, type Terms } from './invite.js';
+import { joinWith } from './join.js';
+import { awaitRole, hostsToInvite, lookAtOthers, readList, type HostList, type ListOptions } from './listed-hosts.js';
+import { awaitMember, completeMember, memberFile, type Run } from './member.js';
 import { chooseAddress, requireFree } from './network.js';
 import { Progress } from './progress.js';
+import { resumed, takeOver } from './takeover.js';
 
 type SetupOptions = HostOptions &
-  InviteOptions & { readonly engine: string | undefined; readonly virtualAddress: string | undefined };
+  InviteOptions &
+  ListOptions &
+  Readonly<Record<'engine' | 'virtualAddress' | 'from', string | undefined>> &
+  Readonly<Record<'withoutServer' | 'replaceData', boolean | undefined>>;
 
-export async function setUp(io: Io, options: SetupOptions): Promise<number> {
+export async function setUp(io: Io, options: SetupOptions, hosts: readonly string[]): Promise<number> {
   const terms = readTerms(options, 2);
   const host = new Host(io, options, 'setup');
-  const progress = new Progress(io, options, host.file);
+  const run = { io, host, progress: new Progress(io, options) };
+  if (options.from !== undefined && hosts.length > 0)
+    throw new AppError('E_USAGE', '--from takes the hosts from its file', { hint: 'Omit the list of hosts.' });
+  if (options.from !== undefined && (host.own === null || resumed(host) !== null)) return takeOver(run, options);
+  const list = hosts.length === 0 ? null : await readList(host, options, hosts, terms.chosen);
+  const wish = { options, terms, list };
+  if (host.own !== null && list !== null) await lookAtOthers(run, list);
+  const member = await memberFile(run);
+  if (member !== null) return repeat(run, wish, member);
+  const role = list === null ? 'create' : await awaitRole(run, options, list);
+  if (role === 'create') return create(run, wish);
+  if (role !== 'later') return joinWith(run, { ...options, arbiter: options.withoutServer === true }, role);
+  await run.progress.confirm('Once this host has been invited, this will:', ['join the cluster']);
+  return run.progress.finishDryRun();
+}
+
+interface Wish {
+  readonly options: SetupOptions;
+  readonly terms: Terms;
+  readonly list: HostList | null;
+}
+
+async function create(run: Run, wish: Wish): Promise<number> {
+  const [{ io, host, progress }, { options, list }] = [run, wish];
   const authority = await authorityOf(host);
-  const address = host.own?.config.address ?? (await chooseAddress(io, options.address));
-  const groups = await planGroups(host, options, address);
+  const address = host.own?.config.address ?? list?.self ?? (await chooseAddress(io, options.address));
+  const groups = options.withoutServer === true ? [] : await planGroups(host, options, address);
   const borrowed = new BorrowedFiles(host, 'server');
   const file = host.own ?? (await planFile(host, { authority, address, groups, borrowed, dataDir: options.dataDir }));
-  const unverified = file.config.groups.filter(({ tls }) => tls?.isVerified === false);
-  for (const { name } of unverified)
-    progress.say(`Check: the certificate of ${name} is not valid for ${address}, so tls.verify is off`);
-  for (const check of borrowed.checks()) progress.say(printable(check));
-  const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ');
-  const virtual = options.virtualAddress === undefined ? null : planAddress(options.virtualAddress, groups, address);
-  const plan = host.prepare([...groups, ...(virtual === null ? [] : [virtual])]);
-  if (!(await progress.apply(`To create a cluster at ${address}, with ${found}, this will:`, plan)))
-    return progress.finish('Nothing was changed.');
-  const local = localMonitorOf(file);
-  await progress.startMonitor(local, groups[0]?.name ?? '');
-  for (const { name } of groups) await progress.awaitServer(local, { group: name, address });
-  if (virtual !== null) {
-    const change = { ...local, group: virtual.group, reason: 'ts setup' };
-    progress.say(printableLines((await claimAddress(io, change, virtual.listed)).outcome));
-  }
-  const { text, ...issued } = await issue(io, file, terms);
+  const unverified = file.config.groups
+    .filter(({ tls }) => tls?.isVerified === false)
+    .map(({ name }) => `Check: the certificate of ${name} is not valid for ${address}, so tls.verify is off`);
+  const names = groups.map(({ name }) => name);
+  const virtual = planAddress(options.virtualAddress, names, address);
+  const checks = [...unverified, ...borrowed.checks()];
+  const plan = host.prepare([...groups, { steps: [], later: virtual?.later ?? [], checks }]);
+  const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ') || 'no group';
+  if (!(await progress.apply(`To create a cluster at ${address}, with ${found}, this will:`, plan, file, names)))
+    return progress.finishDryRun();
   const passwords = groups.flatMap(({ server, passwordFile }) =>
     server.engine === 'redis' && passwordFile !== null ? `The password of ${server.title} is in ${passwordFile}.` : [],
   );
-  return progress.finish(
-    ['\nThe cluster is running. It needs three hosts to fail over.', ...passwords, text].join('\n'),
-    issued,
-  );
+  const next = groups.length === 0 ? ['When all hosts have joined, add what they run with: ts add group'] : [];
+  return conclude(run, wish, { file, virtual, notes: [...passwords, ...next] });
+}
+
+/** On a host that is a member already. */
+async function repeat(run: Run, wish: Wish, file: HostFile): Promise<number> {
+  const { group, virtualAddress } = wish.options;
+  const names = file.config.groups.map(({ name }) => name);
+  if (group !== undefined && !names.includes(group)) {
+    throw new AppError('E_SETUP', `this host belongs to a cluster already, which was set up without ${group}`, {
+      hint: `Nothing was changed. To add a group, run: ts add group ${group}`,
+    });
+  }
+  const wanted = planAddress(virtualAddress, group === undefined ? names : [group], file.config.address);
+  const change = wanted && { ...localMonitorOf(file), group: wanted.group, dryRun: true };
+  // A stopped monitor cannot tell, and adding an address twice does no harm.
+  const preview = wanted && change && (await claimAddress(run.io, change, wanted.listed).catch(() => null));
+  const virtual = preview?.result.changes.length === 0 ? null : wanted;
+  if (!(await completeMember(run, file, virtual?.later))) return run.progress.finishDryRun();
+  return conclude(run, wish, { file, virtual, notes: [] });
+}
+
+interface Member {
+  readonly file: HostFile;
+  readonly virtual: ReturnType<typeof planAddress>;
+  readonly notes: readonly string[];
+}
+
+/** Adds the virtual address, and invites the hosts that are missing. */
+async function conclude(run: Run, { terms, list }: Wish, { file, virtual, notes }: Member): Promise<number> {
+  const { io, progress } = run;
+  const others = list === null ? [] : await lookAtOthers(run, list);
+  const { hosts, lines } = await awaitMember(run, file);
+  if (virtual !== null) {
+    const change = { ...localMonitorOf(file), group: virtual.group, reason: 'ts setup' };
+    progress.say(printableLines((await claimAddress(io, change, virtual.listed)).outcome));
+  }
+  const invited = list === null ? [] : hostsToInvite(list, others, hosts);
+  const finish = (last: readonly string[], more: object) =>
+    progress.finish([...lines, ...notes, ...last].join('\n'), { hosts, ...more });
+  if (invited.length > 0) {
+    await issue(io, file, { ...terms, hosts: invited.length });
+    return finish([`Within ${terms.expires}, the same command lets ${invited.join(', ')} join.`], { invited });
+  }
+  if (list !== null || hosts.length > 1) return finish([], {});
+  const { text, ...issued } = await issue(io, file, terms);
+  return finish([text], issued);
 }
 
 /** @throws AppError E_USAGE */
-function planAddress(text: string, [only, second]: readonly PlannedGroup[], own: string) {
+function planAddress(text: string | undefined, [only, second]: readonly string[], own: string) {
+  if (text === undefined) return null;
   const hint = 'Nothing was changed. Omit --virtual-address, and afterwards run: ts add address ADDRESS';
   if (only === undefined || second !== undefined)
-    throw new AppError('E_USAGE', 'a virtual address belongs to one group, but this host has several servers', {
+    throw new AppError('E_USAGE', 'a virtual address belongs to one group, but this host has none or several', {
       hint,
     });
   const listed = listedAddress(text, undefined, hint);
   if (listed.address.startsWith(`${own}/`))
     throw new AppError('E_USAGE', `${own} is the address of this host`, { hint: 'Choose one that no machine has.' });
   const later = [`add the virtual address ${listed.address} on ${listed.interface}, which follows the master`];
-  return { group: only.name, listed, steps: [], later };
+  return { group: only, listed, later };
 }
 
 interface NewCluster {
@@ -112,7 +179,7 @@ async function authorityOf(host: Host): Promise<Authority> {
   if (host.own === null) return newAuthority(host);
   if (host.own.config.peers.length === 0) return readAuthority(host.own);
   throw new AppError('E_SETUP', `this host belongs to a cluster already: see ${host.file}`, {
-    hint: 'Nothing was changed. To add a host, run: ts invite',
+    hint: 'Nothing was changed. Its join is incomplete, or it has been removed. Run ts invite on a member, and ts join here.',
   });
 }
 
@@ -150,7 +217,7 @@ async function planGroups(host: Host, options: SetupOptions, address: string): P
 function requireServers(servers: readonly LocalServer[], group: string | undefined): void {
   if (servers.length === 0) {
     throw new AppError('E_SETUP', 'found no running Redis, Valkey or PostgreSQL server on this host', {
-      hint: 'Nothing was changed. Install and start one, for example with apt install redis-server. If its configuration file is in an unusual place, add --server-config.',
+      hint: 'Nothing was changed. Install and start one, for example with apt install redis-server. If its configuration file is in an unusual place, add --server-config. For any other service, add --without-server.',
     });
   }
   if (group === undefined) return;

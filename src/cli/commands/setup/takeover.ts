@@ -10,14 +10,15 @@ import { examineGroup, isFailingOver, planLocalServer, refusal } from '../../../
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { boundAddress } from '../../../platform/endpoint/resolver.js';
 import { AppError } from '../../../platform/errors.js';
-import { undoSteps, type Step } from '../../../platform/files/steps.js';
+import type { Step } from '../../../platform/files/steps.js';
 import { printable } from '../../../platform/values/printable.js';
 import type { Io } from '../../terminal/io.js';
-import { Host, isService, newAuthority } from './host.js';
-import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.js';
+import { isService, newAuthority, type Host } from './host.js';
+import { issue, readTerms, type InviteOptions } from './invite.js';
 import type { Inviter } from './inviter.js';
+import type { Run } from './member.js';
 import { requireFree, whileListening } from './network.js';
-import { Progress, systemctl } from './progress.js';
+import type { Progress } from './progress.js';
 import {
   planFirstFiles,
   planFurtherFiles,
@@ -31,7 +32,7 @@ type TakeoverOptions = SentinelOptions &
   InviteOptions &
   Readonly<Record<'engine' | 'virtualAddress', string | undefined>>;
 
-export async function takeOver(io: Io, options: TakeoverOptions): Promise<number> {
+export async function takeOver({ io, host, progress }: Run, options: TakeoverOptions): Promise<number> {
   if ([options.group, options.engine, options.serverConfig, options.passwordFile].some((each) => each !== undefined)) {
     const hint = 'Omit --group, --engine, --server-config and --password-file.';
     throw new AppError('E_USAGE', '--from takes the groups, servers and passwords from its file', { hint });
@@ -40,49 +41,38 @@ export async function takeOver(io: Io, options: TakeoverOptions): Promise<number
     const hint = 'When all Sentinels have been replaced, run: ts add address ADDRESS';
     throw new AppError('E_USAGE', '--virtual-address cannot be used with --from', { hint });
   }
-  const host = new Host(io, options, 'setup');
-  const progress = new Progress(io, options, host.file);
-  if (host.own !== null && takeoverSource(host.own.data) === null)
-    throw refusal(`this host belongs to a cluster already: see ${host.file}`, 'To add a host, run: ts invite');
   const files = resumed(host) ?? (await planFirstFiles(host, options, await newAuthority(host)));
   const { file, differences } = files;
   const terms = readTerms(options, file.config.peers.length);
   const remaining = await replaceSentinel(host, progress, files);
-  if (remaining === null) return progress.finish('Nothing was changed.', { differences });
+  if (remaining === null) return progress.finishDryRun({ differences });
   if (remaining.length === 0) return progress.finish(outcomeText(io, file, remaining), { differences, remaining });
-  const { address, token, command } = await issue(io, file, terms);
-  const advice = `Within ${terms.expires}, run this on each of these hosts. Keep it private: it gives access to all data.`;
-  const text = `${outcomeText(io, file, remaining)}\n${advice}\n\n  ${command}\n`;
-  return progress.finish(text, { differences, remaining, address, token, command });
+  const { text, ...issued } = await issue(io, file, terms);
+  return progress.finish(`${outcomeText(io, file, remaining)}\n${text}`, { differences, remaining, ...issued });
 }
 
-export interface Joiner {
-  readonly host: Host;
-  readonly progress: Progress;
-  readonly inviter: Inviter;
+/** The files of an earlier run; null unless that has begun a takeover which has not ended. */
+export function resumed({ own }: Host): SentinelFiles | null {
+  return own === null || takeoverSource(own.data) === null ? null : { file: own, differences: [] };
 }
 
 /** Null, and nothing is changed, unless the cluster is replacing Sentinel. */
-export async function joinTakeover(io: Io, options: SentinelOptions, joiner: Joiner): Promise<number | null> {
-  const { host, progress, inviter } = joiner;
-  const files = host.own === null ? await invited(options, joiner) : resumed(host);
-  if (files === null) return null;
+export async function joinTakeover(run: Run, options: SentinelOptions, inviter: Inviter): Promise<number | null> {
+  const files = await invited(run.host, options, inviter);
+  return files === null ? null : continueTakeover(run, files, inviter);
+}
+
+/** `inviter` is absent if an earlier run has written the files. Returns the exit code. */
+export async function continueTakeover({ io, host, progress }: Run, files: SentinelFiles, inviter?: Inviter) {
   const { file, differences } = files;
-  const reserve = async () => (host.own === null ? inviter.reserve(file.config.address) : undefined);
-  const remaining = await replaceSentinel(host, progress, files, reserve);
-  if (remaining === null) return progress.finish('Nothing was changed.', { differences });
-  // The host has joined, whatever has become of the invitation.
-  await inviter.finish(file.config.address).catch(() => undefined);
+  const remaining = await replaceSentinel(host, progress, files);
+  if (remaining === null) return progress.finishDryRun({ differences });
+  await inviter?.finish();
   const advice = remaining.length === 0 ? '' : '\nRun the same command on each of these hosts now.';
   return progress.finish(outcomeText(io, file, remaining) + advice, { differences, remaining });
 }
 
-/** The files of an earlier run. */
-function resumed({ own }: Host): SentinelFiles | null {
-  return own === null || takeoverSource(own.data) === null ? null : { file: own, differences: [] };
-}
-
-async function invited(options: SentinelOptions, { host, inviter }: Joiner): Promise<SentinelFiles | null> {
+async function invited(host: Host, options: SentinelOptions, inviter: Inviter): Promise<SentinelFiles | null> {
   const { content, members } = await inviter.offer();
   if (takeoverSource(parse(content.config)) === null || Object.keys(members.servers).length > 0) {
     if (options.from === undefined) return null;
@@ -111,7 +101,6 @@ async function replaceSentinel(
   host: Host,
   progress: Progress,
   files: SentinelFiles,
-  onConfirmed?: () => Promise<void>,
 ): Promise<readonly string[] | null> {
   const { file, differences } = files;
   const { config } = file;
@@ -137,14 +126,13 @@ async function replaceSentinel(
     progress.say([`Differences from ${from}:`, ...differences.map((each) => `  ${printable(each)}`)].join('\n'));
   const groups = config.groups.map(({ name, servers }) => `${name} (${servers.join(', ')})`).join(' and ');
   const heading = `To replace the Sentinel at ${config.monitor}, with ${groups}, this will:`;
-  if (!(await progress.apply(heading, plan, onConfirmed))) return null;
-  await startMonitor(progress, file, stop === null ? [] : plan.steps);
+  if (!(await progress.apply(heading, plan, file))) return null;
   const hosts = config.peers.map((peer) => joinAddress(splitAddress(peer).host, config.httpPort));
   const moved = await running(hosts);
   const remaining = hosts.filter((each) => !moved.includes(each)).map((each) => splitAddress(each).host);
   for (const { group, servers } of remaining.length === 0 ? examined : []) {
     const { host: master } = splitAddress(servers[0]?.server ?? '');
-    await progress.awaitServer(localMonitorOf(file), { group: group.name, address: master });
+    await progress.awaitServer(file, { group: group.name, address: master });
   }
   return remaining;
 }
@@ -167,19 +155,10 @@ async function examineAtRest(group: GroupConfig, config: MonitorConfig, conf: De
   return { group, servers: await examineGroup(group, await running(group.servers), monitors.length > 0) };
 }
 
-/** Undoes the steps if the monitor does not start, so that no server starts fenced under Sentinel. */
-async function startMonitor(progress: Progress, file: HostFile, steps: readonly Step[]): Promise<void> {
-  await progress.startMonitor(localMonitorOf(file), file.config.groups[0]?.name ?? '').catch(async (cause: unknown) => {
-    if (steps.length > 0 && isService(file.path))
-      await systemctl('disable', '--now', 'quorated').then(() => undoSteps(steps));
-    throw cause;
-  });
-}
-
 function outcomeText(io: Io, { config: { address, peers } }: HostFile, remaining: readonly string[]): string {
   if (remaining.length === 0)
-    return `\nQuorate has taken over on all ${peers.length + 1} hosts. See: ${io.programName ?? 'ts'} status`;
+    return `Quorate has taken over on all ${peers.length + 1} hosts. See: ${io.programName ?? 'ts'} status`;
   const mayFailOver = 2 * remaining.length > peers.length + 1;
   const risk = mayFailOver ? 'remains in charge' : 'can no longer fail over, and Quorate cannot yet';
-  return `\nThe monitor of ${address} answers clients. Sentinel still runs on ${remaining.join(', ')}; it ${risk}.`;
+  return `The monitor of ${address} answers clients. Sentinel still runs on ${remaining.join(', ')}; it ${risk}.`;
 }

@@ -5,17 +5,34 @@ import * as z from 'zod/mini';
 import { AppError } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { decrypt, encrypt } from '../../../platform/seal.js';
+import { ask } from '../../terminal/confirm.js';
+import type { Io } from '../../terminal/io.js';
 import { readValueFile } from '../../terminal/value-file.js';
 
 export interface Token {
-  /** The cluster's ID, and 128 random bits; or the letters and digits that the operator has chosen. */
+  /** 128 random bits in hex, or the letters and digits that the operator has chosen. */
   readonly text: string;
-  /** Null in a chosen token, which may be older than its cluster. */
-  readonly clusterId: string | null;
   /** Known to the inviting monitor. */
   readonly key: string;
   /** Known only to root on the two hosts. */
   readonly contentKey: Buffer;
+}
+
+/** The files that each host has for itself. */
+const OWN_NAMES = [
+  'ca.key',
+  'ca.pem',
+  'host.key',
+  'monitor.key',
+  'monitor.pem',
+  'quorate.yaml',
+  'members.yaml',
+  'redis-managed.conf',
+];
+
+/** Whether root may create a file of this name in the configuration directory, on another host's word. */
+export function isSharedName(name: string): boolean {
+  return /^\w[\w.@+-]{0,127}$/.test(name) && !OWN_NAMES.includes(name);
 }
 
 const contentSchema = z.object({
@@ -24,7 +41,11 @@ const contentSchema = z.object({
   authority: z.object({ cert: z.string(), key: z.string() }),
   /** The files that all hosts share, with the keys that name them. */
   files: z.array(
-    z.object({ keys: z.array(z.array(z.union([z.string(), z.int()]))), name: z.string(), text: z.string() }),
+    z.object({
+      keys: z.array(z.array(z.union([z.string(), z.int()]))),
+      name: z.string().check(z.refine(isSharedName)),
+      text: z.string(),
+    }),
   ),
   /** The groups that have a virtual address. */
   addressed: z.array(z.string()),
@@ -34,31 +55,38 @@ const contentSchema = z.object({
 
 export type Content = z.output<typeof contentSchema>;
 
-export function createToken(clusterId: string): Token {
-  return readToken(`${clusterId}-${randomBytes(16).toString('hex')}`);
+export function createToken(): Token {
+  return tokenOf(randomBytes(16).toString('hex'));
 }
 
-const CHOSEN = /^[\dA-Za-z]{32,}$/;
+const TOKEN = /^[\dA-Za-z]{32,}$/;
 
 /** @throws AppError E_CONFIG_FILE or E_USAGE */
 export function readChosenToken(file: string): Token {
   const text = readValueFile(file);
-  if (CHOSEN.test(text)) return readToken(text);
+  if (TOKEN.test(text)) return tokenOf(text);
   throw new AppError('E_USAGE', `the token in ${file} must consist of at least 32 random letters and digits`, {
     hint: 'Generate one with: openssl rand -hex 16',
   });
 }
 
-/** @throws AppError E_TOKEN */
-export function readToken(text: string): Token {
-  const [, clusterId = null] = /^([\da-f]{8})-[\da-f]{32}$/.exec(text) ?? [];
-  if (clusterId === null && !CHOSEN.test(text)) {
-    throw new AppError('E_TOKEN', text === '' ? 'the token is missing' : 'the token is malformed or incomplete', {
-      hint: 'Give it after the address, or in QUORATE_TOKEN. For a new one, run on a host of the cluster: ts invite',
-    });
-  }
+/**
+ * Reads the token from the file, the environment or the terminal. It is never an argument, because every user of a host
+ * can read those.
+ * @throws AppError E_TOKEN or E_CONFIG_FILE
+ */
+export async function askForToken(io: Io, file: string | undefined): Promise<Token> {
+  const given = file === undefined ? (io.env['QUORATE_TOKEN'] ?? (await ask(io, 'Token:'))) : readValueFile(file);
+  const text = given?.trim() ?? '';
+  if (TOKEN.test(text)) return tokenOf(text);
+  throw new AppError('E_TOKEN', text === '' ? 'the token is missing' : 'the token is malformed or incomplete', {
+    hint: 'Enter it on a terminal, or give it with --token-file or in QUORATE_TOKEN. For a new one, run on a host of the cluster: ts invite',
+  });
+}
+
+function tokenOf(text: string): Token {
   const derive = (purpose: string) => Buffer.from(hkdfSync('sha256', text, '', `quorate invitation ${purpose}`, 32));
-  return { text, clusterId, key: derive('proof').toString('hex'), contentKey: derive('content') };
+  return { text, key: derive('proof').toString('hex'), contentKey: derive('content') };
 }
 
 /** A chosen token may be issued repeatedly, but a key must encrypt only once. So each content has a salt. */
@@ -67,7 +95,7 @@ export function lockContent(token: Token, content: Content): string {
   return salt + encrypt(JSON.stringify(content), saltedKey(token, salt));
 }
 
-/** Null unless the holder of the token has locked it. */
+/** Null unless a holder of the token has locked it, and it names no file outside the configuration directory. */
 export function unlockContent(token: Token, locked: string): Content | null {
   const text = decrypt(locked.slice(SALT_LENGTH), saltedKey(token, locked.slice(0, SALT_LENGTH)));
   return contentSchema.safeParse(parseJson(text ?? '')).data ?? null;

@@ -2,7 +2,6 @@
 
 import { hostname } from 'node:os';
 import { X509Certificate } from 'node:crypto';
-import { membersDocumentSchema } from '../../../api/join.js';
 import { membersFileOf } from '../../../config/file/members-file.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { dirname, resolve } from 'node:path';
@@ -12,6 +11,7 @@ import { isTakeoverOver, TAKEOVER_KEY } from '../../../config/takeover.js';
 import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
 import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
 import { isoTime } from '../../../platform/values/times.js';
+import { fetchMembers } from '../../client/requests.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';
@@ -20,15 +20,13 @@ import { isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
 import { isService, readAuthority, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
-import { systemctl } from './progress.js';
+import { systemctl } from './service.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
   const [{ config }, path] = [file, membersFileOf(file) ?? file.path];
   const authority = readAuthority(file);
-  const reported = await withMonitor(io, localMonitorOf(file), (client) =>
-    client.get('/api/v1/members', membersDocumentSchema),
-  );
+  const reported = await withMonitor(io, localMonitorOf(file), fetchMembers);
   const members = trustedMembers(
     config,
     reported,

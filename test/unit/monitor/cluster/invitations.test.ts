@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { invitationId, joinProof, type JoinRequest } from '../../../../src/api/join.js';
+import { invitationId, invitationProof, joinProof, type JoinRequest } from '../../../../src/api/join.js';
 import { Invitations } from '../../../../src/monitor/cluster/invitations.js';
 import { nodeTcp } from '../../../../src/platform/endpoint/tcp.js';
 import { errorMessage } from '../../../../src/platform/errors.js';
@@ -9,13 +9,12 @@ import { systemTimers } from '../../../../src/platform/timers.js';
 import { useTempDirectory } from '../../../kit/temp-directory.js';
 
 const KEY = '5e'.repeat(32);
-const LAPSE_MS = 60_000;
+const MONITOR_KEY = 'the private key of this monitor';
+const INVITATION = { key: KEY, content: 'locked', hosts: 2, expiresMs: 3_600_000 };
 
 describe('an invitation for two hosts', () => {
   const at = useTempDirectory();
-  let nowUnixMs = 0;
-  let members: string[] = [];
-  let running: string[] = [];
+  let logged: unknown[] = [];
   let invitations: Invitations;
 
   function open(): Invitations {
@@ -24,56 +23,53 @@ describe('an invitation for two hosts', () => {
       tcp: nodeTcp,
       timers: systemTimers,
       file: at('invitations.json'),
-      members: () => ({ hosts: members.map((host) => `${host}:26379`), servers: {}, admissions: [] }),
-      running: () => running,
+      members: () => ({ hosts: [], servers: {}, admissions: [] }),
+      running: () => [],
       level: () => 1,
-      keyring: () => [],
-      nowUnixMs: () => nowUnixMs,
-      log: { warn: () => undefined },
+      monitorKey: () => MONITOR_KEY,
+      rotations: () => 0,
+      nowUnixMs: () => 0,
+      log: { warn: () => undefined, info: (fields: unknown) => void logged.push(fields) },
     });
   }
 
-  function ask(step: JoinRequest['step'], host: string): Promise<string> {
+  function ask(step: JoinRequest['step'], host: string, from = host): Promise<string> {
     const request = { step, host, ports: [], invitation: invitationId(KEY), public_key: createSealKey().publicKey };
-    return invitations.respond({ ...request, proof: joinProof(KEY, request) }).then(() => 'ok', errorMessage);
+    return invitations.respond({ ...request, proof: joinProof(KEY, request) }, from).then(() => 'ok', errorMessage);
   }
 
-  const reserve = (...hosts: string[]) => Promise.all(hosts.map((host) => ask('reserve', host)));
+  const fetch = (...hosts: string[]) => Promise.all(hosts.map((host) => ask('offer', host)));
+  const usedBy = (hosts: string) => `the monitor no longer accepts this token: it has been used by ${hosts}`;
 
   beforeEach(() => {
-    [nowUnixMs, members, running] = [0, [], []];
+    logged = [];
     invitations = open();
-    invitations.add({ key: KEY, content: 'locked', hosts: 2, expiresMs: 3_600_000 });
+    invitations.add({ ...INVITATION, proof: invitationProof(MONITOR_KEY, INVITATION) });
   });
   afterEach(() => invitations.close());
 
-  it('has places for two of three that begin at once, also after a restart', async () => {
-    const busy = 'this token is reserved for the join of a, b';
-    expect(await reserve('a', 'b', 'c')).to.deep.equal(['ok', 'ok', busy]);
+  it('is served to two of three hosts, whether or not they join, also after a restart', async () => {
+    expect(await fetch('a', 'b', 'c')).to.deep.equal(['ok', 'ok', usedBy('a, b')]);
     await invitations.close();
     invitations = open();
-    expect(await reserve('c', 'a')).to.deep.equal([busy, 'ok']);
+    expect(await fetch('c', 'a')).to.deep.equal([usedBy('a, b'), 'ok']);
   });
 
-  it('gives the place of a failed join to the next host, and not back', async () => {
-    await reserve('a', 'b');
-    nowUnixMs += LAPSE_MS;
-    expect(await reserve('b', 'c', 'a')).to.deep.equal(['ok', 'ok', 'this token is reserved for the join of b, c']);
+  it('counts a sender that claims to be another host, and names it', async () => {
+    await ask('offer', 'a', 'thief');
+    expect(await fetch('a', 'b')).to.deep.equal(['ok', usedBy('a (from thief), a')]);
   });
 
-  it('is used up by the hosts that have joined, even if one has not reported that', async () => {
-    await reserve('a', 'b');
-    members = running = ['a', 'b'];
+  it('is served to a host again until that has joined, and logs each time', async () => {
+    expect(await fetch('a', 'a')).to.deep.equal(['ok', 'ok']);
+    expect(logged).to.have.length(2);
     await ask('finish', 'a');
-    nowUnixMs += LAPSE_MS;
-    expect(await ask('reserve', 'c')).to.include('it has been used by a, b');
+    expect(await fetch('a', 'b')).to.deep.equal([usedBy('a'), 'ok']);
   });
 
-  it('is not used up by members that fail to return, or only repeat their command', async () => {
-    [members, running] = [['a', 'b'], ['b']];
-    await reserve('a');
-    await ask('finish', 'b');
-    nowUnixMs += LAPSE_MS;
-    expect(await reserve('c', 'd')).to.deep.equal(['ok', 'ok']);
+  it('cannot be replaced by someone who has only the token and the secret', () => {
+    const forged = { ...INVITATION, content: 'forged' };
+    for (const proof of [invitationProof('', forged), invitationProof(MONITOR_KEY, INVITATION)])
+      expect(() => invitations.add({ ...forged, proof })).to.throw(/was not made with the key/);
   });
 });
