@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runTool } from '../kit/lab/hosts/system-tool.js';
@@ -27,6 +27,8 @@ export interface DebianHost {
   cutPower(): Promise<void>;
   /** Shuts the host down cleanly, and boots it. Resolves when it is up again. */
   reboot(): Promise<void>;
+  /** Cuts the power of the host, and boots it with a new disk. Resolves when it is up. */
+  reinstall(): Promise<void>;
 }
 
 export interface DebianHostOptions {
@@ -50,13 +52,11 @@ const RUN_TIMEOUT_MS = 280_000;
 /** Boots a host, and waits until all its services have started. */
 export async function bootHost(options: DebianHostOptions): Promise<DebianHost> {
   const { name, address, directory } = options;
-  mkdirSync(join(directory, 'over/etc'), { recursive: true });
-  writeFileSync(join(directory, 'over/etc/hostname'), `${name}\n`);
-  writeFileSync(join(directory, 'over/etc/machine-id'), '');
+  install(options);
   let running = await boot(options);
   const attempt = (script: string) => runInside(running.init, script);
   const ip = (...lines: string[]) => runTool('ip', ['-n', options.namespace, '-batch', '-'], `${lines.join('\n')}\n`);
-  return {
+  const host: DebianHost = {
     address,
     files: () => `/proc/${running.init}/root`,
     attempt,
@@ -92,7 +92,20 @@ export async function bootHost(options: DebianHostOptions): Promise<DebianHost> 
       await running.ended;
       running = await boot(options);
     },
+    reinstall: async () => {
+      await host.powerOff();
+      for (const part of ['over', 'work']) rmSync(join(directory, part), { recursive: true });
+      install(options);
+      await host.powerOn();
+    },
   };
+  return host;
+}
+
+function install({ name, directory }: DebianHostOptions): void {
+  mkdirSync(join(directory, 'over/etc'), { recursive: true });
+  writeFileSync(join(directory, 'over/etc/hostname'), `${name}\n`);
+  writeFileSync(join(directory, 'over/etc/machine-id'), '');
 }
 
 async function repeat(what: string, attempt: () => ReturnType<typeof runInside>, timeoutMs: number): Promise<string> {

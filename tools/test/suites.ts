@@ -205,12 +205,12 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'guides',
-    summary: 'all guides in sequence, PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
+    summary: 'all guides in sequence, Ansible, PostgreSQL, Valkey, two hosts and the shared volume on stock hosts',
     stage: 'all',
     ...WITH_HOSTS,
     work: long(
       'online',
-      'test/install/{guides-in-sequence,postgres*,shared-volume,two-hosts,valkey}.long.ts',
+      'test/install/{ansible,guides-in-sequence,postgres*,shared-volume,two-hosts,valkey}.long.ts',
       ...not(CONDA_FILES),
     ),
   },

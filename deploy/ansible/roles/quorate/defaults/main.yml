@@ -1,0 +1,6 @@
+# The inventory names of all hosts of the cluster. A new cluster keeps the data of the first.
+quorate_hosts: "{{ groups['quorate'] }}"
+# The package file on the controller. Empty: Quorate is installed already.
+quorate_package: ""
+# Further options of ts setup.
+quorate_options: []
