@@ -33,7 +33,7 @@ export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null
 export function allowlistLinesOf(rights: readonly string[], config: MonitorConfig): readonly string[] {
   return rights.flatMap((right) => {
     const [kind, server = ''] = right.split(' ');
-    if (kind !== 'server') return right;
+    if (kind !== 'server') return kind === 'address' ? right : [];
     return splitAddress(server).host === config.address ? `server ${listenerOf(serverId(server), config)}` : [];
   });
 }

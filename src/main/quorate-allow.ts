@@ -2,13 +2,11 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join } from 'node:path';
-import * as z from 'zod/mini';
 import { ownInterfaces } from '../platform/endpoint/own-address.js';
 import { allowlistLinesOf, allowlistOf } from '../config/allowlist.js';
-import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import { PERMITS_NAME, permitSchema, permittedBy, type Permit } from '../config/permits.js';
-import { readHostFile, readWhole } from '../config/read.js';
+import type { GroupConfig } from '../config/config.js';
+import { permittedBy, readPermits } from '../config/permits.js';
+import { readHostFile } from '../config/read.js';
 
 /**
  * Writes the privileged helpers' allowlist to `file`, and creates the member socket directories under `members`. The
@@ -25,15 +23,6 @@ export function allow(configFile: string, file: string, members?: string): void 
   chmodSync(draft, 0o644);
   renameSync(draft, file);
   if (members !== undefined) for (const group of config.groups) makeMemberDirectory(members, group);
-}
-
-/** The monitor writes the file, so it may be missing or contain anything. */
-function readPermits({ stateFile }: MonitorConfig): readonly Permit[] {
-  try {
-    return z.array(permitSchema).parse(JSON.parse(readWhole(join(dirname(stateFile), PERMITS_NAME)).text));
-  } catch {
-    return [];
-  }
 }
 
 /** Only the monitor, root and the Unix group of an application can enter its directory. */

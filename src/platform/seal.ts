@@ -13,7 +13,6 @@ import {
   type KeyObject,
 } from 'node:crypto';
 
-/** Exists only in memory. */
 export interface SealKey {
   /** In base64url. */
   readonly publicKey: string;
@@ -26,10 +25,21 @@ const TAG_BYTES = 16;
 /** Precedes the 32 bytes of an X25519 private key in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
+/** A key that exists only in memory. */
 export function createSealKey(): SealKey {
+  return readSealKey(createSealKeyText());
+}
+
+/** A private key that can be stored. */
+export function createSealKeyText(): string {
+  return `${randomBytes(32).toString('hex')}\n`;
+}
+
+/** Throws unless the text is from `createSealKeyText`. */
+export function readSealKey(text: string): SealKey {
   // Not generateKeyPairSync: Node holds a key's mutex while it exports a JWK, and takes it again when the garbage
   // collector frees the job that generated the key. A collection during the export blocks the process for ever.
-  const key = Buffer.concat([PKCS8_PREFIX, randomBytes(32)]);
+  const key = Buffer.concat([PKCS8_PREFIX, Buffer.from(text.trim(), 'hex')]);
   const privateKey = createPrivateKey({ key, format: 'der', type: 'pkcs8' });
   return { publicKey: privateKey.export({ format: 'jwk' }).x ?? '', privateKey };
 }

@@ -55,6 +55,15 @@ describe('the Ansible role on stock hosts', function () {
     expect([await play(), await play('--check')]).to.deep.equal([[], []]);
   });
 
+  it('keeps a virtual address through a rotation of the authority, and changes nothing afterwards', async () => {
+    await controller.run('ts add address 10.0.0.100; cp /etc/quorate/ca.key old.key; ts rotate authority');
+    await controller.run(
+      '! cmp -s old.key /etc/quorate/ca.key || exit 1; ts switchover 10.0.0.6; ts switchover 10.0.0.5',
+    );
+    await controller.until('REDISCLI_AUTH=$(cat /etc/quorate/redis-password) redis-cli -e -h 10.0.0.100 SET kept yes');
+    expect(await play()).to.deep.equal([]);
+  });
+
   it('lets a reinstalled first host join, even if the run is limited to it', async () => {
     const first = site.host('10.0.0.5');
     await first.reinstall();

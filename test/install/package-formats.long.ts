@@ -91,7 +91,7 @@ describe('a stock Debian host', function () {
     await host.run('apt-get install -y rpm nftables redis-server');
     const rpm = (args: string) => host.run(`rpm --force-debian --nodeps ${args}`);
     expect(await rpm('--install old.rpm')).to.include('Next: quorate setup');
-    await host.run(`mkdir /etc/quorate; systemctl start redis-server
+    await host.run(`systemctl start redis-server
       echo '{ monitor: { address: 127.0.0.1 }, groups: [{ name: one, servers: [127.0.0.1] }] }' > /etc/quorate/quorate.yaml
       systemctl enable --now quorated`);
     await waitFor('a healthy group', async () => (await host.attempt('ts show server')).code === 0, 60_000);

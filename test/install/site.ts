@@ -116,7 +116,6 @@ export class InstallSite {
   ): Promise<void> {
     const deploy = async (host: DebianHost): Promise<void> => {
       const profile = edit(await host.run(`cat /usr/lib/quorate/conf/profiles/${name}.yaml`));
-      await host.run('install -d -m 751 -g quorate /etc/quorate');
       for (const [file, text] of Object.entries({ 'quorate.yaml': profile, secret: this.#secret, ...files })) {
         await writeFile(join(host.files(), HOME, file), text);
         await host.run(`install -m 640 -g quorate ${file} /etc/quorate/`);

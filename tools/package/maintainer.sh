@@ -36,6 +36,9 @@ END
 
 configure() {
   systemd-sysusers quorate.conf
+  # The guides have the operator put files there before the first start.
+  [ -e ${CONFIG%/*} ] || install -d -m 751 ${CONFIG%/*}
+  [ -e $STATE ] || install -d -m 750 -o quorate -g quorate $STATE
   rm -rf $CACHE
   install -d -m 700 $CACHE
   link_ts
@@ -140,7 +143,7 @@ END
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
   rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
-  for name in members.yaml secret ca.key ca.pem monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
+  for name in members.yaml secret ca.key ca.pem host.key monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members /run/quorate-block /run/private/quorate-block
   rm -rf /var/lib/quorate-gate /var/lib/private/quorate-gate

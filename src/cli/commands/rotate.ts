@@ -40,6 +40,18 @@ export const ROTATE: Entry = {
       run: async (io, options) => (await import('./setup/upkeep.js')).renewCertificate(io, options),
     }),
     defineCommand({
+      name: 'rotate authority',
+      summary: "replace the cluster's certificate authority",
+      example: 'rotate authority',
+      options: {
+        '--timeout <seconds>': 'maximum wait for the hosts to install it (default: 60)',
+        ...DRY_RUN,
+        ...JSON_OUTPUT,
+      },
+      isChange: true,
+      run: async (io, options) => (await import('./setup/succession.js')).rotateAuthority(io, options),
+    }),
+    defineCommand({
       name: 'rotate save',
       summary: "write the rotated values to this host's files",
       example: 'rotate save',

@@ -25,6 +25,16 @@ export function whyNoPacketFilter(): string | null {
   return `nft: ${error === undefined ? stderr.split('\n', 1)[0] || `exit status ${status}` : errorMessage(error)}`;
 }
 
+/** Borrows its own standard input, as `quorate-gate` borrows a server's socket. */
+const BORROW =
+  'my $process = syscall(434, $$ + 0, 0); $process >= 0 && syscall(438, $process, 0, 0) >= 0 or print "$!"';
+
+/** Null if `quorate-gate` can keep a server that starts closed. A container may forbid its system call. */
+export function whyNoGate(): string | null {
+  const { stdout } = spawnSync('/usr/bin/perl', ['-e', BORROW], { encoding: 'utf8', timeout: TIMEOUT_MS });
+  return stdout ? `pidfd_getfd: ${stdout}` : null;
+}
+
 /**
  * Null if `quorate-fence` could suspend these servers through the unit of `quorate-process`, which runs as one user and
  * has no capability that root lacks. A server is null if its process cannot be seen. Needs root.

@@ -33,8 +33,8 @@ export interface InvitationsOptions {
   readonly level: () => number | null;
   /** The private key of this monitor's certificate; null without TLS. */
   readonly monitorKey: () => string | null;
-  /** Grows with each rotation of anything that an invitation contains. */
-  readonly rotations: () => number;
+  /** Changes with each rotation of anything that an invitation contains. It is no secret. */
+  readonly generation: () => string;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'info' | 'warn'>;
 }
@@ -48,7 +48,7 @@ const storedSchema = z.object({
   /** Whoever has fetched the content has all that it grants, so the fetch takes the place, and not the join. */
   uses: z.array(z.object({ host: z.string(), from: z.string(), hasJoined: z.boolean() })),
   /** The credentials in `content` are outdated once this has changed. */
-  rotations: z.int(),
+  generation: z.string(),
 });
 
 type Stored = z.output<typeof storedSchema>;
@@ -73,7 +73,7 @@ export class Invitations {
    * @throws AppError E_UNAUTHORIZED
    */
   add({ key, content, hosts, expiresMs, proof }: Invitation): string {
-    const { monitorKey, nowUnixMs, rotations } = this.#options;
+    const { monitorKey, nowUnixMs, generation } = this.#options;
     const own = monitorKey();
     if (own === null || !constantTimeEqual(proof, invitationProof(own, { key, content }))) {
       throw new AppError('E_UNAUTHORIZED', 'the invitation was not made with the key that this monitor has loaded', {
@@ -82,7 +82,7 @@ export class Invitations {
     }
     const expiresUnixMs = nowUnixMs() + expiresMs;
     const others = this.#stored.filter((each) => each.key !== key);
-    this.#save([...others, { key, content, hosts, expiresUnixMs, uses: [], rotations: rotations() }]);
+    this.#save([...others, { key, content, hosts, expiresUnixMs, uses: [], generation: generation() }]);
     return isoTime(expiresUnixMs);
   }
 
@@ -118,11 +118,11 @@ export class Invitations {
     return this.#file.close();
   }
 
-  #problemOf({ hosts, uses, expiresUnixMs, rotations }: Stored): string | null {
+  #problemOf({ hosts, uses, expiresUnixMs, generation }: Stored): string | null {
     if (uses.filter(({ hasJoined }) => hasJoined).length >= hosts) return usedBy(uses);
     if (this.#options.nowUnixMs() >= expiresUnixMs) return `it expired at ${isoTime(expiresUnixMs)}`;
     const rotated = 'the secret, a password or the authority has been rotated since it was issued';
-    return rotations === this.#options.rotations() ? null : rotated;
+    return generation === this.#options.generation() ? null : rotated;
   }
 
   /** A host keeps its place until it has joined, so that it can repeat a dry run or a failed command. */

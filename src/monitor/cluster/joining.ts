@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../../api/join.js';
 import type { JoinControl } from '../../api/supervisor.js';
 import type { Members } from '../../config/cluster/proposal.js';
-import { isSelfUpdating } from '../../config/permits.js';
+import { authorityOf, isSelfUpdating } from '../../config/permits.js';
 import { isTakeoverOver } from '../../config/takeover.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
@@ -48,7 +48,7 @@ export class Joining implements JoinControl {
       file: join(dirname(file.started.config.stateFile), 'invitations.json'),
       level: () => cluster.level(),
       monitorKey: () => file.loaded.config.tls?.key ?? null,
-      rotations: () => credentials.keyring().reduce((sum, { number }) => sum + number, 0),
+      generation: () => [...credentials.keyring().map(({ number }) => number), authorityOf(file.loaded)].join(),
       members: () => this.members(),
       running: () =>
         cluster.snapshot().monitors.flatMap((each) => (each.isLive ? splitAddress(each.monitor).host : [])),

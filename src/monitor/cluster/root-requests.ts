@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { allowlistLinesOf, unallowedIn } from '../../config/allowlist.js';
 import type { MonitorConfig } from '../../config/config.js';
-import { expectedFrom, isSelfUpdating, PERMITS_NAME, type Permit } from '../../config/permits.js';
+import { expectedFrom, isSelfUpdating, pendingSuccession, PERMITS_NAME, type Permit } from '../../config/permits.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
 import { pollUntil } from '../../platform/timers.js';
 import type { Environment } from '../host/environment.js';
@@ -43,7 +43,9 @@ export class RootRequests {
   async present(permits: readonly Permit[], config: MonitorConfig, isWanted: () => boolean): Promise<void> {
     const { file, fs, timers, log } = this.#options;
     const text = JSON.stringify(permits);
-    if (text === this.#written || permits.length === 0 || !isSelfUpdating(file.loaded)) return;
+    // A power cut may have interrupted root while it installed a new authority.
+    const isKnown = text === this.#written && pendingSuccession(file.loaded, permits) === null;
+    if (isKnown || permits.length === 0 || !isSelfUpdating(file.loaded)) return;
     try {
       await new DurableFile({ fs, file: join(this.#directory, PERMITS_NAME) }).replace(text);
     } catch (err) {

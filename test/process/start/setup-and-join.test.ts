@@ -8,6 +8,8 @@ import { connect } from 'node:tls';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { createKey } from '../../../src/cli/commands/setup/authority.js';
+import { permittedBy, signPermit } from '../../../src/config/permits.js';
+import { readHostFile } from '../../../src/config/read.js';
 import { tokenIn, ts, tsWithOperator } from '../../kit/process/programs.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -286,6 +288,31 @@ describe('a cluster that is made with ts setup and ts join', () => {
     site.monitor(2).kill('SIGHUP');
     await waitFor('the new certificate', async () => (await served()) !== before);
     expect(await served()).to.equal(new X509Certificate(readFileSync(etc(2, 'monitor.pem'))).serialNumber);
+  });
+
+  it('rotates its authority, also for a host that is absent, and then accepts nothing of the old one @long', async () => {
+    const [old, oldKey] = ['ca.pem', 'ca.key'].map((name) => readFileSync(etc(1, name), 'utf8'));
+    const earlier = await invite();
+    const install = (n: number) =>
+      waitFor(`the authority on host ${n}`, async () => (await pull(n)).includes('is installed'));
+    await site.monitor(3).stop(3000);
+    const rotation = ts('rotate', 'authority', ...config(1));
+    await Promise.all([1, 2].map(install));
+    await site.launch(3, 'quorated', config(3));
+    await site.settle([1, 2, 3]);
+    await install(3);
+    expect((await rotation).stdout).to.include('is in force on 127.0.5.1, 127.0.5.2, 127.0.5.3');
+    const keys = [1, 2, 3].map((n) => readFileSync(etc(n, 'ca.key'), 'utf8'));
+    expect(new Set([oldKey, ...keys]).size).to.equal(2);
+    for (const ca of [old, readFileSync(etc(1, 'ca.pem'))]) {
+      const socket = connect({ host: site.address(3), port: 26_379, ca });
+      await once(socket, 'secureConnect').finally(() => socket.destroy());
+    }
+    const address = 'address lo 127.0.5.100/32';
+    const permits = [oldKey, keys[0]].map((key) => [signPermit([key ?? ''], [address])]);
+    const file = readHostFile(etc(2, 'quorate.yaml'), { hostName: 'test' });
+    expect(permits.map((each) => permittedBy(file, each))).to.deep.equal([[], [address]]);
+    await expectRefusal(5, joining(), /has been rotated since/, earlier);
   });
 
   it('takes back a member that has lost its files, its state and its data @long', async () => {

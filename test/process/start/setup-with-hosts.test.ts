@@ -83,7 +83,7 @@ describe('ts setup with a list of hosts, of which the third has no server', () =
     expect(await setUpAll()).to.deep.equal([[], [], []]);
   });
 
-  it('creates no second cluster on a reinstalled first host, which joins when a member repeats the command', async () => {
+  it('creates no second cluster on a reinstalled first host, which joins when a member repeats the command @long', async () => {
     expect((await ts('switchover', site.address(2), ...config(2))).code).to.equal(0);
     await reinstall(1);
     await expectNoCluster(1, ['--assume-new'], /127\.0\.5\.2 has a cluster, but has not invited this host/);

@@ -19,7 +19,7 @@ const ADDRESS = 'address eth0 10.0.0.100/32';
 describe("root's permits", () => {
   const at = useTempDirectory();
   let [authority, stranger]: Authority[] = [];
-  const signed = (...rights: string[]) => signPermit(authority?.key ?? '', rights);
+  const signed = (...rights: string[]) => signPermit([authority?.key ?? ''], rights);
 
   before(async () => ([authority, stranger] = await Promise.all([1, 2].map(() => createAuthority(Date.now())))));
 
@@ -49,7 +49,7 @@ describe("root's permits", () => {
     const [, admission = ''] = admit({ key: authority?.key ?? '' }, rights).split(' ');
     const forgeries = [
       [{ ...signed(ADDRESS), rights }],
-      [signPermit(stranger?.key ?? '', rights)],
+      [signPermit([stranger?.key ?? ''], rights)],
       [{ rights, signature: admission }],
       [{ rights, signature: '' }],
       [signed('device /dev/sda')],
@@ -69,7 +69,7 @@ describe("root's permits", () => {
       withPermit({ permits, document }, added, { file, isDryRun: false });
     const first = add([], signed('server 10.0.0.5:6379'));
     expect(add(first, signed('server 10.0.0.5:6379'))).to.equal(first);
-    expect(add(first, signPermit(stranger?.key ?? '', [ADDRESS]))).to.equal(first);
+    expect(add(first, signPermit([stranger?.key ?? ''], [ADDRESS]))).to.equal(first);
     const unsigned = { rights: [ADDRESS], signature: '' };
     expect(add(first, unsigned)).to.equal(first);
     expect(withPermit({ permits: first, document }, unsigned, { file, isDryRun: true })).to.include(unsigned);

@@ -35,7 +35,7 @@ export async function bodyOf(
 ): Promise<ConfigBody> {
   const key = rights.length === 0 ? null : await readAuthorityKey(await readNamedConfig(io, options));
   // A monitor can keep whatever root has signed, even if the change is not made.
-  const permit = key && (options.dryRun === true ? { rights, signature: '' } : signPermit(key, rights));
+  const permit = key && (options.dryRun === true ? { rights, signature: '' } : signPermit([key], rights));
   const signed = { ...given, ...(permit && { permit }) };
   if (credential === undefined) return signed;
   const { secrets } = await findOperator(io, options);

@@ -35,14 +35,42 @@ export function createKey(): string {
 }
 
 export async function createAuthority(nowUnixMs: number, key = createKey()): Promise<Authority> {
-  const x509 = await loadX509();
   const name = `CN=Quorate cluster ${randomBytes(4).toString('hex')}`;
-  const extensions = [
-    new x509.BasicConstraintsExtension(true, 0, true),
+  const fields = { subject: name, issuer: name, extensions: await authorityExtensions() };
+  return { key, cert: await signCertificate({ ...fields, ...validity(nowUnixMs, AUTHORITY_DAYS) }, key, key) };
+}
+
+/** A certificate for `successor` by `old`. Served after a monitor's own, it satisfies the clients that trust only `old`. */
+export async function crossSign(old: Authority, successor: Authority, nowUnixMs: number): Promise<string> {
+  const [issuer, subject] = [await issuerOf(old), await issuerOf(successor)];
+  const fields = {
+    subject: subject.name,
+    issuer: issuer.name,
+    extensions: [...(await authorityExtensions()), ...issuer.extensions],
+  };
+  return signCertificate({ ...fields, ...validity(nowUnixMs, CERTIFICATE_DAYS) }, successor.key, old.key);
+}
+
+/** The path length allows for `crossSign`. */
+async function authorityExtensions(): Promise<readonly Extension[]> {
+  const x509 = await loadX509();
+  return [
+    new x509.BasicConstraintsExtension(true, 1, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
   ];
-  const fields = { subject: name, issuer: name, extensions, ...validity(nowUnixMs, AUTHORITY_DAYS) };
-  return { key, cert: await signCertificate(fields, key, key) };
+}
+
+/** What a certificate says about the authority that has signed it. */
+async function issuerOf({
+  cert,
+}: Authority): Promise<{ readonly name: Name; readonly extensions: readonly Extension[] }> {
+  const x509 = await loadX509();
+  const issuer = new x509.X509Certificate(new X509Certificate(cert).raw);
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  return {
+    name: issuer.subjectName,
+    extensions: keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)],
+  };
 }
 
 /** Whether the key belongs to the certificate, and is of the only type that can sign here. */
@@ -75,16 +103,15 @@ export async function issueCertificate(
   nowUnixMs: number,
 ): Promise<string> {
   const x509 = await loadX509();
-  const issuer = new x509.X509Certificate(new X509Certificate(authority.cert).raw);
-  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  const issuer = await issuerOf(authority);
   const extensions = [
     new x509.SubjectAlternativeNameExtension([{ type: isHostName(host) ? 'dns' : 'ip', value: host }]),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-    ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
+    ...issuer.extensions,
   ];
   // A common name has at most 64 characters, and clients ignore it.
-  const names = { subject: `CN=${host.slice(0, 64)}`, issuer: issuer.subjectName };
+  const names = { subject: `CN=${host.slice(0, 64)}`, issuer: issuer.name };
   return signCertificate({ ...names, extensions, ...validity(nowUnixMs, CERTIFICATE_DAYS) }, key, authority.key);
 }
 
@@ -114,7 +141,7 @@ function validity(nowUnixMs: number, days: number) {
 }
 
 type Fields = Pick<X509CertificateCreateParamsBase, 'notBefore' | 'notAfter'> & {
-  readonly subject: string;
+  readonly subject: string | Name;
   readonly issuer: string | Name;
   readonly extensions: readonly Extension[];
 };

@@ -12,9 +12,11 @@ import { admit, admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
-import { whyNoGuard, whyNoPacketFilter } from '../../../host/preflight/watchdogs.js';
+import { whyNoGate, whyNoGuard, whyNoPacketFilter } from '../../../host/preflight/watchdogs.js';
 import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
+import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import { createSealKeyText, readSealKey } from '../../../platform/seal.js';
 import { managedByHelm } from '../../../texts/pod-text.js';
 import { directorySteps, writeSteps, type NewFile } from '../../../platform/files/steps.js';
 import { DEFAULT_CONFIG_FILE, DEFAULT_DATA_DIR } from '../../client/host-config.js';
@@ -54,6 +56,10 @@ export interface LocalServer extends FoundServer {
 type Command = 'setup' | 'join';
 
 const MEMBERS_NAME = 'members.yaml';
+
+/** The key with which root on this host, and nobody else, can receive a new authority. Its admission has the public half. */
+export const HOST_KEY_NAME = 'host.key';
+export const HOST_KEY_PREFIX = 'key=';
 
 export class Host {
   /** The absolute path of quorate.yaml. */
@@ -121,7 +127,10 @@ export class Host {
       if (hasWatchdog === true && this.#options.withoutWatchdog === true)
         text.set(['groups', index, 'watchdog'], false);
     const led = config.groups.flatMap(({ servers, isWatched }) => (isWatched ? [] : servers));
-    const members = [config.monitor, ...led.filter((server) => splitAddress(server).host === config.address)];
+    const hostKey = this.read(HOST_KEY_NAME) ?? createSealKeyText();
+    this.plan(HOST_KEY_NAME, hostKey, 'root');
+    const servers = led.filter((server) => splitAddress(server).host === config.address);
+    const members = [config.monitor, ...servers, HOST_KEY_PREFIX + readSealKey(hostKey).publicKey];
     const before = valueAt(this.own?.data, ['monitor', 'admission']);
     const isKept = typeof before === 'string' && admittedBy(authority, before).join() === members.join();
     text.set(['monitor', 'admission'], isKept ? before : admit(authority, members));
@@ -229,8 +238,13 @@ function planWatchdog(
   command: Command,
 ): Preparation {
   const isNeeded = groups.some((group) => group.hasWatchdog === true && localPortOf(group, address) !== null);
-  const ofFilter = isNeeded && !isLoopback(address) ? whyNoPacketFilter() : null;
-  if (ofFilter === null) return { steps: [], later: [] };
+  if (!isNeeded || isLoopback(address)) return { steps: [], later: [] };
+  const ofFilter = whyNoPacketFilter();
+  if (ofFilter === null) {
+    const ofGate = whyNoGate();
+    const check = `Check: servers will start fenced but not closed (${ofGate}). That needs Linux 5.6, and a container must allow this system call`;
+    return { steps: [], later: [], checks: ofGate === null ? [] : [check] };
+  }
   const ofGuard = whyNoGuard(servers.flatMap(({ process }) => (process === undefined ? [] : [process])));
   if (ofGuard === null)
     return {
@@ -324,6 +338,14 @@ export function localPortOf({ servers }: GroupConfig, address: string): number |
 function monitorGroup(): NewFile['owner'] {
   const gid = spawnSync('getent', ['group', 'quorate'], { encoding: 'utf8' }).stdout?.split(':')[2];
   return gid === undefined || process.getuid?.() !== 0 ? undefined : { uid: 0, gid: Number(gid) };
+}
+
+/** `mode` is for a file that does not exist. Throws AppError E_CONFIG_FILE. */
+export function replaceRootFile(path: string, text: string, mode = 0o644): Promise<void> {
+  return replaceKeepingOwner(path, text, mode).catch((cause: unknown) => {
+    const hint = 'Run the command as root. If the file is mounted read-only, update it at its source.';
+    throw new AppError('E_CONFIG_FILE', `cannot write ${path}: ${errorMessage(cause)}`, { cause, hint });
+  });
 }
 
 /** The absolute path in a key of `monitor.tls`; null if it is not set. */

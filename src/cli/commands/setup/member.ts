@@ -92,7 +92,7 @@ export async function awaitMember({ io, progress }: Run, file: HostFile) {
   // The file still lists a group that has been released.
   const led = groups.filter(({ name }) => all.some((each) => each.group === name && !isWatched(each)));
   for (const group of led.filter((each) => localPortOf(each, address) !== null))
-    await progress.awaitServer(file, { group: group.name, address });
+    await progress.awaitServer(localMonitorOf(file), { group: group.name, address });
   const { hosts } = await ask(fetchMembers);
   const ts = io.programName ?? 'ts';
   const summary = hosts.length === 1 ? ALONE : `${address} has joined. ${adviceFor(hosts.length, ts)}`;

@@ -10,7 +10,7 @@ import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
 import { fetchGroup, fetchMembers } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
-import { withMonitor } from '../../client/session.js';
+import { withMonitor, type CommonOptions } from '../../client/session.js';
 import { confirm } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
@@ -114,7 +114,7 @@ export class Progress {
           text: `put ${created.join(' and ')} under the monitor's control`,
           undo: () => this.#release(file),
         });
-      for (const group of created) await this.awaitServer(file, { group, address });
+      for (const group of created) await this.awaitServer(localMonitorOf(file), { group, address });
       this.throwIfInterrupted();
     } catch (cause) {
       // Only under systemd can this command stop a monitor, whose files must not vanish while it runs.
@@ -149,12 +149,12 @@ export class Progress {
   }
 
   /** Prints each new status of the server on this host, and each lasting note, until it is ready. Throws AppError E_TIMEOUT. */
-  async awaitServer(file: HostFile, { group, address }: Readonly<Record<'group' | 'address', string>>) {
+  async awaitServer(local: CommonOptions, { group, address }: Readonly<Record<'group' | 'address', string>>) {
     const timers = this.#io.timers ?? systemTimers;
     const untilMs = timers.nowMs() + this.timeoutMs;
     const dueAtMs = new Map<string, number>();
     for (let printed = ''; ; await pause(timers, POLL_MS)) {
-      const read = () => withMonitor(this.#io, localMonitorOf(file), (client) => fetchGroup(client, group));
+      const read = () => withMonitor(this.#io, local, (client) => fetchGroup(client, group));
       const { servers, notes, state } = await this.#quietly(untilMs - timers.nowMs(), read);
       const server = servers.find(({ host }) => host === address);
       const isWritable = state === 'ok' || state === 'degraded';

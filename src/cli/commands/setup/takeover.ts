@@ -14,7 +14,7 @@ import type { Step } from '../../../platform/files/steps.js';
 import { printable } from '../../../platform/values/printable.js';
 import type { Io } from '../../terminal/io.js';
 import { isService, newAuthority, type Host } from './host.js';
-import { issue, readTerms, type InviteOptions } from './invite.js';
+import { issue, localMonitorOf, readTerms, type InviteOptions } from './invite.js';
 import type { Inviter } from './inviter.js';
 import type { Run } from './member.js';
 import { requireFree, whileListening } from './network.js';
@@ -132,7 +132,7 @@ async function replaceSentinel(
   const remaining = hosts.filter((each) => !moved.includes(each)).map((each) => splitAddress(each).host);
   for (const { group, servers } of remaining.length === 0 ? examined : []) {
     const { host: master } = splitAddress(servers[0]?.server ?? '');
-    await progress.awaitServer(file, { group: group.name, address: master });
+    await progress.awaitServer(localMonitorOf(file), { group: group.name, address: master });
   }
   return remaining;
 }

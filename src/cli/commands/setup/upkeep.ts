@@ -8,8 +8,7 @@ import { dirname, resolve } from 'node:path';
 import { admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import { isTakeoverOver, TAKEOVER_KEY } from '../../../config/takeover.js';
-import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
-import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import { EXIT } from '../../../platform/errors.js';
 import { isoTime } from '../../../platform/values/times.js';
 import { fetchMembers } from '../../client/requests.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
@@ -18,13 +17,16 @@ import { renderDone } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
 import { isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
-import { isService, readAuthority, tlsFile } from './host.js';
+import { isService, readAuthority, replaceRootFile, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
 import { systemctl } from './service.js';
+import { installSuccessor } from './succession.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
   const [{ config }, path] = [file, membersFileOf(file) ?? file.path];
+  if (options.dryRun !== true && (await installSuccessor(file)))
+    return report(io, options, ['The new certificate authority is installed.', ...(await reload(io, file))]);
   const authority = readAuthority(file);
   const reported = await withMonitor(io, localMonitorOf(file), fetchMembers);
   const members = trustedMembers(
@@ -49,7 +51,7 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
   });
   if (options.dryRun === true)
     return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
-  await replace(path, text);
+  await replaceRootFile(path, text);
   return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(io, file)), ...lines]);
 }
 
@@ -66,15 +68,8 @@ export async function renewCertificate(io: Io, options: ChangeOptions & { readon
     return report(io, options, [`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`]);
   if (options.dryRun === true) return report(io, options, [`Would renew ${path}.`]);
   const cert = await issueCertificate(authority, subject, Date.now());
-  await replace(path, cert);
+  await replaceRootFile(path, cert);
   return report(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(io, file))]);
-}
-
-function replace(path: string, text: string): Promise<void> {
-  return replaceKeepingOwner(path, text, 0o644).catch((cause: unknown) => {
-    const hint = 'Run the command as root. If the file is mounted read-only, update it at its source.';
-    throw new AppError('E_CONFIG_FILE', `cannot write ${path}: ${errorMessage(cause)}`, { cause, hint });
-  });
 }
 
 /** Returns what remains for the operator to do. */

@@ -27,7 +27,7 @@ describe('an invitation for two hosts', () => {
       running: () => [],
       level: () => 1,
       monitorKey: () => MONITOR_KEY,
-      rotations: () => 0,
+      generation: () => '',
       nowUnixMs: () => 0,
       log: { warn: () => undefined, info: (fields: unknown) => void logged.push(fields) },
     });

@@ -27,7 +27,7 @@ describe('waiting for the server of a joining host', () => {
     };
     const stdout = { write: (text: string) => (printed += text) };
     const io = { stdout, stderr: stdout, env: {}, configFile: '/nonexistent', timers: { nowMs: () => nowMs, after } };
-    const progress = new Progress(io, { timeout: '60' } as HostOptions, '/nonexistent');
+    const progress = new Progress(io, { timeout: '60' } as HostOptions);
     await progress.awaitServer({ monitor: [bed.address] }, { group: 'telemetry', address: '10.0.0.6' });
     expect(printed).to.match(/^telemetry: [^\n]*failed to start[^\n]*\n$/);
   });

@@ -1,0 +1,43 @@
+import { expect } from 'chai';
+import type { DebianHost } from './debian-host.js';
+import { InstallSite } from './site.js';
+
+/** What an operator would compare. The order of the settings is not stable. */
+const STATE = `cat /etc/redis/redis.conf; find /etc/redis /etc/quorate /var/lib/quorate -type f | sort
+redis-cli CONFIG GET '*' | paste - - | sort
+nft list tables; systemctl list-units --plain --no-legend --state=active 'quorate*'; systemctl is-enabled quorated || true`;
+
+describe('ts setup on a stock host', function () {
+  this.timeout(600_000);
+  let site: InstallSite;
+  let host: DebianHost;
+
+  before(async () => {
+    site = await InstallSite.open(undefined, { hosts: 1 });
+    host = site.host('10.0.0.5');
+    await host.run('apt-get install -y redis-server');
+    await site.installQuorate();
+  });
+
+  after(() => site?.close());
+
+  it('says beforehand if a container forbids the system call that keeps a starting server closed', async () => {
+    const filter = 'systemd-run --pipe --quiet -p SystemCallFilter=~pidfd_getfd -p SystemCallErrorNumber=EPERM';
+    expect(await host.run(`${filter} ts setup --dry-run`)).to.include('fenced but not closed (pidfd_getfd:');
+    expect(await host.run('ts setup --dry-run')).not.to.include('not closed');
+  });
+
+  it('leaves the host as it was if it fails after the monitor has started, and succeeds once the cause is gone', async () => {
+    // The operator's own limit keeps a lone server from accepting writes.
+    await host.run('redis-cli SET kept yes; redis-cli CONFIG SET min-replicas-to-write 1');
+    const before = await host.run(STATE);
+    const { code, output } = await host.attempt('ts setup --yes --timeout 15');
+    expect(output).to.match(/is not ready yet.*\nNothing was changed/);
+    expect([code, await host.run(STATE)]).to.deep.equal([1, before]);
+    await host.run('redis-cli CONFIG SET min-replicas-to-write 0; redis-cli -e SET later yes');
+    await host.run('systemctl restart redis-server');
+    await host.until('redis-cli -e SET restarted yes');
+    await host.run('ts setup --yes');
+    expect(await host.run('REDISCLI_AUTH=$(cat /etc/quorate/redis-password) redis-cli GET kept')).to.equal('yes\n');
+  });
+});
