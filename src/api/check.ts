@@ -2,12 +2,13 @@
 
 import * as z from 'zod/mini';
 import { hostOf, type MonitorId, type ServerSnapshot } from '../../sentinel/index.js';
-import { certificateWarnings, expiryOf, hasExpired, lastEndMs } from '../config/checks/certificate-checks.js';
+import { certificateWarnings, expiryOf, hasExpired } from '../config/checks/certificate-checks.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { pathText } from '../config/file/path.js';
 import { warningsAbout } from '../config/warnings.js';
 import type { OtherPorts } from '../engines/contract/engine-kind.js';
 import { engineOf } from '../engines/registry.js';
+import { certificateEndsOf, surveyedServers } from '../host/preflight/certificate-ends.js';
 import type { HostView } from '../host/preflight/host-view.js';
 import { findingsOf } from '../host/preflight/preflight.js';
 import type { Survey } from '../host/preflight/survey.js';
@@ -175,27 +176,22 @@ async function groupFindings(
   group: GroupConfig,
   { config, survey, nowUnixMs }: HostFindingsOptions,
 ): Promise<readonly FindingDocument[]> {
-  const expiring = (what: string, endMs: number | null, hint: string): readonly FindingDocument[] => {
-    const expiry = endMs === null ? null : expiryOf(endMs, nowUnixMs);
-    return expiry === null ? [] : [{ text: `${what} ${expiry}`, hint, is_blocking: (endMs ?? 0) < nowUnixMs }];
-  };
-  const ofFiles = (['ca', 'cert'] as const).flatMap((key) =>
-    expiring(`the certificate in tls.${key}_file of ${group.name}`, lastEndMs(group.tls?.[key] ?? ''), RENEW_FILE),
-  );
-  const ofServers = group.servers
-    .filter((server) => !config.peers.some((peer) => hostOf(peer) === hostOf(server)))
-    .map(async (server) => {
-      const [isPersistent, endMs] = await Promise.all([
-        survey.isPersistent(server, group),
-        survey.certificateEndMs(server, group),
-      ]);
-      const volatile = { text: `${server} has no persistence, ${VOLATILE}`, hint: PERSIST, is_blocking: false };
-      return [
-        ...(isPersistent === false ? [volatile] : []),
-        ...expiring(`the certificate of ${server}, or of its issuer,`, endMs, 'renew it on that server'),
-      ];
-    });
-  return [...ofFiles, ...(await Promise.all(ofServers)).flat()];
+  const ofPersistence = surveyedServers(group, config).map(async (server) => {
+    const volatile = { text: `${server} has no persistence, ${VOLATILE}`, hint: PERSIST, is_blocking: false };
+    return (await survey.isPersistent(server, group)) === false ? [volatile] : [];
+  });
+  const [ends, ...volatile] = await Promise.all([certificateEndsOf(group, config, survey), ...ofPersistence]);
+  const expiring = ends.flatMap(({ kind, name, endUnixMs }) => {
+    const expiry = expiryOf(endUnixMs, nowUnixMs);
+    const [what, hint] =
+      kind === 'file'
+        ? [`in ${name} of ${group.name}`, RENEW_FILE]
+        : [`of ${name}, or of its issuer,`, 'renew it on that server'];
+    return expiry === null
+      ? []
+      : { text: `the certificate ${what} ${expiry}`, hint, is_blocking: endUnixMs < nowUnixMs };
+  });
+  return [...expiring, ...volatile.flat()];
 }
 
 const RENEW_FILE = 'replace the file, and restart quorated on one host at a time';

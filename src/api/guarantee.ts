@@ -17,6 +17,8 @@ export const guaranteeSchema = documentSchema(() => ({
   guarantee: z.enum(GUARANTEES),
   /** Null if the responding monitor has no evidence either way. */
   is_in_force: orNull(z.boolean()),
+  /** Present if Quorate never gives this guarantee to such a group, so that there is nothing to repair. */
+  is_by_design: z.optional(z.literal(true)),
   /** The evidence, or what is missing, as a sentence. */
   reason: string,
   /** What to do; null if there is nothing to do. */

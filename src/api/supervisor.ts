@@ -210,6 +210,7 @@ export interface GroupSettings {
   readonly rejoin?: 'automatic' | 'manual';
   readonly neverRead?: readonly ServerId[];
   readonly virtualAddresses?: readonly { readonly address: string }[];
+  readonly readerAddresses?: readonly { readonly address: string }[];
 }
 
 /** `before` is undefined if the group was added, `after` if it was removed. They may be equal. */

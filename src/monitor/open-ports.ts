@@ -10,6 +10,7 @@ import { createClientLimits } from '../net/client-limits/limits.js';
 import { FairScheduler } from '../net/client-limits/scheduler.js';
 import type { Diagnosis } from '../api/diagnosis.js';
 import type { MonitorConfig } from '../config/config.js';
+import type { CertificateEnds } from '../host/preflight/certificate-ends.js';
 import type { Credentials } from './host/credentials.js';
 import type { Daemon } from './daemon.js';
 import type { Environment } from './host/environment.js';
@@ -119,7 +120,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const { createHttpServer } = await import('../ports/http/server.js');
   const { localHostNames } = await import('../ports/http/host-names.js');
   const diagnosis = await openDiagnosis(options, shared);
-  const metrics = new Metrics(shared);
+  const metrics = new Metrics({ ...shared, certificates: await openCertificateEnds(options) });
   const lag = new LagHistory(shared);
   const scheduler = putFailoverFirst(shared);
   const allowedHosts = [
@@ -141,6 +142,18 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
     lag,
   });
   return { servers: [server], sources: [metrics, lag, scheduler] };
+}
+
+async function openCertificateEnds({ credentials, daemon, timers }: MonitorPortsOptions): Promise<CertificateEnds> {
+  const ends = await import('../host/preflight/certificate-ends.js');
+  const { createSurvey } = await import('../host/preflight/survey.js');
+  const survey = createSurvey({ timers, resolver: daemon.addresses });
+  return new ends.CertificateEnds({
+    config: () => daemon.config(),
+    own: () => credentials.tls.settings(),
+    survey,
+    timers,
+  });
 }
 
 /** Runs the same host checks as `ts check config`. */

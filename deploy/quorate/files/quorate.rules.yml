@@ -47,6 +47,14 @@ groups:
           summary: 'Group {{ $labels.group }} has {{ $value }} masters'
           description: 'If there is none, choose one with the command that `ts show server` suggests. If there are two, the monitors cannot reach each other.'
 
+      - alert: QuorateAddressMissing
+        expr: max by (group) (quorate_virtual_address_held) == 0 or max by (group) (quorate_reader_address_assigned) == 0
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: 'A virtual address of group {{ $labels.group }} is on no host that can be scraped'
+          description: '`ts status` and `ts show address` show the cause.'
+
       - alert: QuorateUnfenceable
         expr: max by (group) (quorate_master_fenceable) == 0
         for: 15s
@@ -85,7 +93,33 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: 'Server {{ $labels.server }} of group {{ $labels.group }} is down'
-          description: 'Start it. It rejoins as a replica automatically.'
+          description: 'Start it. It rejoins its group automatically.'
+
+      - alert: QuorateGuaranteeNotInForce
+        expr: max by (group, guarantee) (quorate_guarantee_in_force) == 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The guarantee {{ $labels.guarantee }} is not in force for group {{ $labels.group }}'
+          description: '`ts status` gives the reason, and says what to do.'
+
+      - alert: QuorateProblem
+        expr: min by (group) (quorate_problems) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The servers of group {{ $labels.group }} have a problem, or hide something from Quorate'
+          description: '`ts status` describes it, and says what to do.'
+
+      - alert: QuorateCertificateExpiring
+        expr: >-
+          min by (group, certificate) (quorate_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+          or quorate_monitor_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The certificate {{ $labels.certificate }} of {{ or $labels.group $labels.instance }} expires within 14 days, or has expired'
+          description: 'Renew it. `ts check cluster` names the host, and says how.'
 
       - alert: QuorateDivergedWritesNotSaved
         expr: max by (group, server) (quorate_server_diverged_writes_not_saved) == 1

@@ -25,7 +25,7 @@ type Verdict = Omit<GuaranteeDocument, 'guarantee'>;
 export function guaranteesOf(evidence: GuaranteeEvidence): readonly GuaranteeDocument[] {
   const kind = engineOf(evidence.config.engine);
   if (evidence.config.isWatched || kind.elects === 'servers')
-    return GUARANTEES.map((guarantee) => ({ guarantee, ...notInForce('Quorate only watches the servers.') }));
+    return GUARANTEES.map((guarantee) => ({ guarantee, ...notGiven('Quorate only watches the servers.') }));
   return [
     { guarantee: 'never-two-masters', ...neverTwoMasters(evidence, kind) },
     { guarantee: 'always-a-master', ...alwaysAMaster(evidence) },
@@ -34,7 +34,7 @@ export function guaranteesOf(evidence: GuaranteeEvidence): readonly GuaranteeDoc
 }
 
 function neverTwoMasters({ snapshot, config, isInPod }: GuaranteeEvidence, kind: LedKind): Verdict {
-  if (kind.guardsOnlyAddress === true) return notInForce('Quorate moves only the address, and stops no server.');
+  if (kind.guardsOnlyAddress === true) return notGiven('Quorate moves only the address, and stops no server.');
   if (config.isWatchdogOff === true && !isInPod)
     return notInForce('The watchdog is off, so a server that restarts does not start closed.', WATCHDOG_ON);
   const master = masterSafeguards(snapshot);
@@ -171,6 +171,10 @@ function inForce(reason: string): Verdict {
 
 function notInForce(reason: string, advice: string | null = null): Verdict {
   return { is_in_force: false, reason, advice };
+}
+
+function notGiven(reason: string): Verdict {
+  return { ...notInForce(reason), is_by_design: true };
 }
 
 function unknown(reason: string, advice: string | null = null): Verdict {

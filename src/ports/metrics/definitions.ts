@@ -10,9 +10,11 @@ import type {
 } from '../../../sentinel/index.js';
 import type { BackupSummary } from '../../api/backups.js';
 import { groupStatus } from '../../api/group-status.js';
+import type { GuaranteeDocument } from '../../api/guarantee.js';
 import type { ChannelDocument } from '../../api/notifications.js';
 import type { GroupStatistics } from '../../api/supervisor.js';
 import type { FenceAttempt, FenceMethod, FenceOutcome } from '../../host/fence/method.js';
+import type { CertificateEnd } from '../../host/preflight/certificate-ends.js';
 import { LEVELS } from '../../platform/version.js';
 import { eventName, eventNames } from '../../texts/events.js';
 
@@ -56,15 +58,19 @@ export interface Scrape {
   readonly startedUnixMs: number;
   /** How often each client limit was reached. */
   readonly clientLimits: ReadonlyMap<string, number>;
+  /** The monitor's own. */
+  readonly certificates: readonly CertificateEnd[];
   readonly groups: readonly {
     readonly snapshot: GroupSnapshot;
     readonly statistics: GroupStatistics | undefined;
     readonly channels: readonly ChannelDocument[];
+    readonly guarantees: readonly GuaranteeDocument[];
+    readonly certificates: readonly CertificateEnd[];
+    readonly hasReaderAddresses: boolean;
   }[];
 }
 
 const STEP_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-const ROLES = ['master', 'replica'] as const;
 const CAUSES = namesOf<FailoverSummary['cause']>({
   'master-down': 1,
   switchover: 1,
@@ -145,6 +151,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       },
     },
     {
+      name: 'quorate_monitor_certificate_expiry_timestamp_seconds',
+      kind: 'gauge',
+      help: "When the monitor's certificate and its authority expire, in Unix time. Absent without TLS.",
+      labels: ['certificate'],
+      read: ({ certificates }) => expirySamples({}, certificates),
+    },
+    {
       name: 'quorate_event_loop_delay_seconds',
       kind: 'histogram',
       help: "How late the monitor's timers fire, because it is busy or starved of CPU.",
@@ -186,6 +199,26 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Number of problems that the engine has detected.',
       ({ notes }) => notes.filter(({ kind }) => kind === 'concern' || kind === 'serverFaulty').length,
     ),
+    {
+      name: 'quorate_guarantee_in_force',
+      kind: 'gauge',
+      help: 'Whether this monitor has evidence that the guarantee is in force. Absent if Quorate never gives it to such a group.',
+      labels: ['group', 'guarantee'],
+      read: ({ groups }) =>
+        groups.flatMap(({ snapshot: { group }, guarantees }) =>
+          guarantees.flatMap(({ guarantee, is_in_force, is_by_design }) =>
+            samplesOf({ group, guarantee }, is_by_design === true ? null : is_in_force === true),
+          ),
+        ),
+    },
+    {
+      name: 'quorate_certificate_expiry_timestamp_seconds',
+      kind: 'gauge',
+      help: "When a certificate in the group's `tls` files, or the chain of a server, expires, in Unix time. A server is reported by its local monitor, or by all if it has none.",
+      labels: ['group', 'certificate'],
+      read: ({ groups }) =>
+        groups.flatMap(({ snapshot: { group }, certificates }) => expirySamples({ group }, certificates)),
+    },
     backupGauge(
       'quorate_backup_timestamp_seconds',
       'When the last good backup began, in Unix time; 0 if there is none.',
@@ -244,6 +277,16 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       "Whether this host holds the group's virtual addresses. Absent if there are none.",
       ({ virtualAddress }) => (virtualAddress === null ? null : virtualAddress === 'held'),
     ),
+    {
+      name: 'quorate_reader_address_assigned',
+      kind: 'gauge',
+      help: "Whether a majority has chosen a host for the group's reader addresses. Absent if there are none.",
+      labels: ['group'],
+      read: ({ groups }) =>
+        groups.flatMap(({ snapshot: { group }, statistics, hasReaderAddresses }) =>
+          samplesOf({ group }, hasReaderAddresses ? statistics?.readerHost !== undefined : null),
+        ),
+    },
     groupGauge(
       'quorate_last_change_timestamp_seconds',
       'Time of the last change of master or server order, as a Unix timestamp. Absent until there is a group state.',
@@ -272,14 +315,9 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     {
       name: 'quorate_server_role',
       kind: 'gauge',
-      help: "1 for the server's role in the group state, 0 for the other role.",
+      help: "1 for the server's role in the group state, 0 for the other role. The roles are `master` and `replica`; an active-active group has only `active`, which is 0 for an arbitrator.",
       labels: ['group', 'server', 'role'],
-      read: ({ groups }) =>
-        groups.flatMap(({ snapshot: { group, servers } }) =>
-          servers.flatMap(({ server, role: actual }) =>
-            ROLES.map((role) => ({ labels: { group, server, role }, value: Number(role === actual) })),
-          ),
-        ),
+      read: ({ groups }) => groups.flatMap(({ snapshot }) => roleSamples(snapshot)),
     },
     serverGauge(
       'quorate_replica_lag_bytes',
@@ -413,6 +451,20 @@ function serverGauge(
 /** Absent for servers whose engine does not report this detail. */
 function detailGauge(name: Metric['name'], help: string, key: string): Metric {
   return serverGauge(name, help, ({ details }) => (typeof details?.[key] === 'number' ? details[key] : null));
+}
+
+function roleSamples({ group, servers, workers }: GroupSnapshot): readonly Sample[] {
+  const labelled = workers?.isActiveActive === true ? { active: 'master' } : { master: 'master', replica: 'replica' };
+  return servers.flatMap(({ server, role: actual }) =>
+    Object.entries(labelled).flatMap(([role, meant]) => samplesOf({ group, server, role }, meant === actual)),
+  );
+}
+
+function expirySamples(labels: Sample['labels'], certificates: readonly CertificateEnd[]): readonly Sample[] {
+  return certificates.map(({ name, endUnixMs }) => ({
+    labels: { ...labels, certificate: name },
+    value: endUnixMs / 1000,
+  }));
 }
 
 function samplesOf(labels: Sample['labels'], value: GaugeValue): readonly Sample[] {

@@ -3,6 +3,7 @@
 
 import { Histogram, Registry } from 'prom-client';
 import type { Supervisor } from '../../api/supervisor.js';
+import type { CertificateEnds } from '../../host/preflight/certificate-ends.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { mapInSlices, type Cancel, type Timers } from '../../platform/timers.js';
 import { METRICS, type Hooks, type Metric, type RecordedMetric, type Sample, type Scrape } from './definitions.js';
@@ -10,6 +11,7 @@ import { METRICS, type Hooks, type Metric, type RecordedMetric, type Sample, typ
 interface MetricsOptions {
   readonly supervisor: Supervisor;
   readonly limits: Pick<ClientLimits, 'counts'>;
+  readonly certificates: Pick<CertificateEnds, 'ofMonitor' | 'ofGroup'>;
   readonly timers: Timers;
 }
 
@@ -63,7 +65,7 @@ export class Metrics {
     };
     read(scrape, false);
     await mapInSlices(timers, supervisor.groupNames(), (name) =>
-      read({ ...scrape, groups: groupScrape(supervisor, name) }, true),
+      read({ ...scrape, groups: groupScrape(this.#options, name) }, true),
     );
     const families = await mapInSlices(timers, ALL_METRICS, async (metric) => {
       const { name, help, kind } = metric;
@@ -131,21 +133,31 @@ export class Metrics {
 }
 
 /** Without the groups. */
-function processScrape({ supervisor, limits }: MetricsOptions): Scrape {
+function processScrape({ supervisor, limits, certificates }: MetricsOptions): Scrape {
   return {
     monitor: supervisor.monitor,
     version: supervisor.version,
     featureLevel: supervisor.cluster.describeUpgrade().feature_level,
     startedUnixMs: supervisor.startedUnixMs,
     clientLimits: limits.counts(),
+    certificates: certificates.ofMonitor(),
     groups: [],
   };
 }
 
-function groupScrape(supervisor: Supervisor, name: string): Scrape['groups'] {
+function groupScrape({ supervisor, certificates }: MetricsOptions, name: string): Scrape['groups'] {
   const snapshot = supervisor.snapshot(name);
   if (snapshot === undefined) return [];
-  return [{ snapshot, statistics: supervisor.statistics(name), channels: supervisor.notifications(name) }];
+  return [
+    {
+      snapshot,
+      statistics: supervisor.statistics(name),
+      channels: supervisor.notifications(name),
+      guarantees: supervisor.guarantees(snapshot),
+      certificates: certificates.ofGroup(name),
+      hasReaderAddresses: supervisor.settings(name)?.readerAddresses !== undefined,
+    },
+  ];
 }
 
 function seriesOf(name: string, labels: Sample['labels']): string {

@@ -11,6 +11,7 @@ import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { ROOT } from '../../../tools/root.js';
+import { expectLastingAlerts } from '../monitor/alert-trial.js';
 import { beginLab } from '../lab/hosts/lifecycle.js';
 import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ts } from '../process/programs.js';
@@ -160,6 +161,21 @@ export class Fleet {
   /** What curl prints on a host. */
   async curl(n: number, ...args: readonly string[]): Promise<string> {
     return (await this.exec(n, ['curl', '-s', '--noproxy', '*', ...args])).said;
+  }
+
+  /** The response of each monitor to a scrape; null if there is none. */
+  scrape(): Promise<readonly (string | null)[]> {
+    const responses = [...this.monitors.keys()].map((n) => this.get(n, '/metrics'));
+    return Promise.all(
+      responses.map(async (each) => ((await each).endsWith(' 200') ? (await each).slice(0, -4) : null)),
+    );
+  }
+
+  /** Waits for a state in which exactly these shipped alerts fire, if it lasts. */
+  async alerts(expected: readonly string[]): Promise<void> {
+    const missing = async () => expectLastingAlerts(await this.scrape(), expected).then(() => null, String);
+    // Scrapes within half a second share a response.
+    await waitUntil({ what: `the alerts [${expected.join()}]`, timeoutMs: 15_000, timers, missing, everyMs: 600 });
   }
 
   async group(n: number, name: string): Promise<GroupDocument> {

@@ -24,15 +24,15 @@ export class GaleraCluster {
   }
 
   /** With certificates, the monitors' user must present one. */
-  async start(certificates?: Certificates): Promise<void> {
-    for (const n of HOSTS) await this.#configure(n, certificates);
+  async start(certificates?: Certificates, hosts: readonly number[] = HOSTS): Promise<void> {
+    for (const n of hosts) await this.#configure(n, certificates);
     await this.#asMysql('mariadb-install-db', this.#defaults(1), '--skip-test-db');
     await this.launch(1, '--wsrep-new-cluster');
     await this.synced(1);
     const { user, password } = GALERA_LOGIN;
     const tls = certificates === undefined ? 'NONE' : 'X509';
     await this.sql(1, `GRANT SUPER ON *.* TO ${user} IDENTIFIED BY '${password}' REQUIRE ${tls}`);
-    for (const n of [2, 3]) {
+    for (const n of hosts.slice(1)) {
       await this.launch(n);
       await this.synced(n);
     }

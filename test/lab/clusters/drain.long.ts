@@ -81,6 +81,8 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
   const holds = async (n: number, address: string) =>
     (await fleet.exec(n, ['ip', 'address'])).said.includes(`${address}/`);
 
+  it('fires no alert', () => fleet.alerts([]));
+
   it('is drained without a lost write, and its addresses move', async () => {
     const plan = { hosts: fleet.addresses, login: RABBIT_LOGIN };
     const database = { host: ADDRESSES.database, user: APP, database: APP };

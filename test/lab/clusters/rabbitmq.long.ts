@@ -29,6 +29,7 @@ describe('a real cluster of RabbitMQ', () => {
   it('shows all nodes as active, and serves load balancer checks', async () => {
     await fleet.shows(1, GROUP, /(?:\.\d active - - ok.*\n){3}\nMembers working: 3\/3. 1 more may fail/);
     for (const n of HOSTS) expect(await fleet.get(n, '/v2/ping/net/broker/se/')).to.equal('ok 200');
+    await fleet.alerts([]);
   });
 
   it('is not ok while it accepts no new client', async () => {

@@ -42,6 +42,13 @@ describe('active-active web servers next to an application group', () => {
     rmSync(join(fleet.home(2), 'status-8080'));
   });
 
+  it('fire no alert while healthy, and page nobody for the loss of one member', async () => {
+    await fleet.alerts([]);
+    expect(await fleet.get(1, '/metrics')).to.include(`server="${fleet.address(2)}:8080",role="active"} 1`);
+    await core[0]?.stop(1000);
+    await fleet.alerts(['QuorateServerDown']);
+  });
+
   it('are unknown, not down, while their dependency is down', async () => {
     await core[0]?.stop(1000);
     await fleet.shows(2, 'core', /\.5 active - - down \(refused\)/);

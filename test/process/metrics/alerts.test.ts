@@ -10,8 +10,9 @@ import { inlineCode } from '../../kit/source/markdown.js';
 import { sampleSnapshot, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { readText } from '../../kit/source/source-tree.js';
 import { viewOf } from '../../kit/worlds/lab.js';
-import { AlertTrial } from './alert-trial.js';
+import { AlertTrial } from '../../kit/monitor/alert-trial.js';
 
+const DAY_MS = 86_400_000;
 const LEASE = { isOn: true, localMonitor: null, heldMs: null, promises: [] };
 const HEALTHY = sampleSnapshot({ lease: LEASE });
 const [MASTER, REPLICA] = [serverId('10.0.0.5:6379'), serverId('10.0.0.6:6379')];
@@ -24,6 +25,9 @@ interface Report {
   /** The number of events queued for a webhook. */
   readonly pending?: number;
   readonly backup?: BackupSummary;
+  /** When the monitor's own certificate expires. */
+  readonly endUnixMs?: number;
+  readonly readers?: 'nowhere';
 }
 
 async function scrapeOf({
@@ -32,16 +36,34 @@ async function scrapeOf({
   methods = [],
   pending = 0,
   backup,
+  endUnixMs = 365 * DAY_MS,
+  readers,
 }: Report): Promise<string> {
   const supervisor = createFakeSupervisor([{ ...HEALTHY, ...snapshot }], {
     notifications: () => [{ channel: 'webhook', pending, sender: null, last_sent_at: null, problem: null }],
     statistics: () => ({ probeMs: new Map(), backup }),
+    settings: () => ({
+      engine: 'redis',
+      quorum: null,
+      downAfterMs: 5000,
+      parallelSyncs: 1,
+      ...(readers && { readerAddresses: [{ address: '10.0.0.101' }] }),
+    }),
     listenToFenceAttempts: (listener) => {
       queueMicrotask(() => methods.forEach((method) => listener('telemetry', method)));
       return () => undefined;
     },
   });
-  const metrics = new Metrics({ supervisor, limits: { counts: () => new Map() }, timers: createManualTimers() });
+  const certificates = {
+    ofMonitor: () => [{ kind: 'file', name: 'monitor.tls.cert_file', endUnixMs } as const],
+    ofGroup: () => [],
+  };
+  const metrics = new Metrics({
+    supervisor,
+    certificates,
+    limits: { counts: () => new Map() },
+    timers: createManualTimers(),
+  });
   await Promise.resolve();
   const text = await metrics.text();
   metrics.close();
@@ -70,6 +92,7 @@ const noMaster: Report = { snapshot: sampleSnapshot({ master: null }) };
 const successor: Report = { snapshot: sampleSnapshot({ lease: LEASE, master: REPLICA }) };
 const without5: Report = { snapshot: { monitors: monitorsWithout('10.0.0.5') } };
 const without6: Report = { snapshot: { monitors: monitorsWithout('10.0.0.6') } };
+const without: Report = { snapshot: { virtualAddress: 'free' } };
 const notSaved = sampleView({ divergence: { kind: 'failed', reason: 'disk full' } });
 const diverged: Report = {
   snapshot: { servers: serversWhere(REPLICA, { views: [{ monitor: HEALTHY.self, view: notSaved }] }) },
@@ -110,6 +133,19 @@ const FAULTS: readonly (readonly [string, readonly (Report | null)[], Readonly<R
     ['the master loses its local monitor', [null, without5, without5], { 10: [], 15: ['QuorateUnfenceable'] }],
     ['only one peer can reach the local monitor of the master', [null, without5, {}], { 60: [] }],
     ['a replica loses its local monitor', [without6, null, without6], { 295: [], 300: ['QuorateMonitorMissing'] }],
+    ['one host takes the address', [without, { snapshot: { virtualAddress: 'held' } }, without], { 60: [] }],
+    [
+      'the address cannot be claimed',
+      [{ snapshot: { virtualAddress: 'claiming' } }, without, without],
+      { 25: [], 30: ['QuorateAddressMissing'] },
+    ],
+    ['no host is left for readers', [{ readers: 'nowhere' }, {}, {}], { 25: [], 30: ['QuorateAddressMissing'] }],
+    ["a monitor's certificate has 15 days left", [{ endUnixMs: 15 * DAY_MS }, {}, {}], { 900: [] }],
+    [
+      "a monitor's certificate has 13 days left",
+      [{ endUnixMs: 13 * DAY_MS }, {}, {}],
+      { 895: [], 900: ['QuorateCertificateExpiring'] },
+    ],
     ['no monitor answers', [null, null, null], { 55: [], 60: ['QuorateNoMonitor'] }],
     ['a fence fails for the first time', [{ methods: [failedMethod] }, {}, {}], { 0: ['QuorateFenceFailed'] }],
     ['a replica is down', [replicaDown, replicaDown, replicaDown], { 295: [], 300: ['QuorateServerDown'] }],

@@ -10,6 +10,7 @@ import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/
 import { parseExposition, type Family } from './exposition.js';
 
 const limits = { counts: () => new Map([['time', 3] as const]) };
+const certificates = { ofMonitor: () => [], ofGroup: () => [] };
 const DOCS = new URL('../../../../docs/reference/metrics.md', import.meta.url);
 
 const TABLE = /^## (.+)\n\n\| name \| type \|.*\n(?:\|.*\n)*/gm;
@@ -32,7 +33,7 @@ describe('the metrics', () => {
   beforeEach(() => {
     supervisor = createFakeSupervisor();
     timers = createManualTimers();
-    metrics = new Metrics({ supervisor, limits, timers });
+    metrics = new Metrics({ supervisor, limits, certificates, timers });
   });
 
   afterEach(() => metrics.close());
@@ -205,7 +206,7 @@ describe('the metrics', () => {
   });
 
   it('are independent for two monitors in one process, and stop when closed', async () => {
-    const second = new Metrics({ supervisor, limits, timers });
+    const second = new Metrics({ supervisor, limits, certificates, timers });
     expect(supervisor.listeners.size).to.equal(2);
     second.close();
     expect(supervisor.listeners.size).to.equal(1);

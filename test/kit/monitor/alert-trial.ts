@@ -5,19 +5,31 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { ROOT } from '../../../tools/root.js';
-import { runCommand } from '../../kit/run-command.js';
+import { runCommand } from '../run-command.js';
 import { parseExposition } from '../../unit/ports/metrics/exposition.js';
 
 const RULES = join(ROOT, 'conf/prometheus/quorate.rules.yml');
 
+/** Rejects unless exactly these alerts would fire if the monitors went on for an hour to respond with these metrics. */
+export function expectLastingAlerts(responses: readonly (string | null)[], alerts: readonly string[]): Promise<void> {
+  const trial = new AlertTrial(300, Date.now());
+  trial.scrape(Object.fromEntries(responses.map((text, index) => [`m${index}`, text])));
+  trial.stay(3600);
+  trial.expectFiring(alerts);
+  return trial.judge();
+}
+
 export class AlertTrial {
   readonly #everySeconds: number;
+  readonly #startSeconds: number;
   readonly #series = new Map<string, string[]>();
   readonly #expected: object[] = [];
   #scrapes = 0;
 
-  constructor(everySeconds: number) {
+  /** The clock of promtool starts at 0, so timestamps are shifted by `startUnixMs`. */
+  constructor(everySeconds: number, startUnixMs = 0) {
     this.#everySeconds = everySeconds;
+    this.#startSeconds = Math.floor(startUnixMs / 1000);
   }
 
   /** The response of each monitor, by instance name; null if it did not respond. */
@@ -25,7 +37,12 @@ export class AlertTrial {
     for (const [instance, text] of Object.entries(responses)) {
       this.#put('up', { instance }, text === null ? 0 : 1);
       for (const { samples } of text === null ? [] : parseExposition(text)) {
-        for (const { name, labels, value } of samples) this.#put(name, { ...labels, instance }, value);
+        for (const { name, labels, value } of samples)
+          this.#put(
+            name,
+            { ...labels, instance },
+            name.endsWith('_timestamp_seconds') ? value - this.#startSeconds : value,
+          );
       }
     }
     this.#scrapes += 1;
