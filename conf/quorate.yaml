@@ -13,6 +13,11 @@ monitor:
   resp_port: 26379                     # peers and Sentinel clients
   http_port: 8379
   #http_names: [quorate.example.org]   # additional names accepted in the Host header
+  #patroni_ports:                      # health checks for a load balancer that was configured for Patroni
+    #- port: 8008
+      #group: telemetry
+      #listen: 10.0.0.5                # default: as for the other ports
+      #tags: [site=east]
 
   # Directory for persistent state; created on the first write.
   data_dir: /var/lib/quorate

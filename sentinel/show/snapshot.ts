@@ -91,6 +91,8 @@ export interface ServerSnapshot {
   /** Bytes behind the master; null if unknown or on the master. */
   readonly lagBytes: number | null;
   readonly isLinked: boolean;
+  /** By the master's last report, its commits count this replica's acknowledgements. */
+  readonly isSynchronous?: true;
   /** Whether this monitor considers the server down, and whether the quorum does. */
   readonly isSdown: boolean;
   readonly isOdown: boolean;
@@ -177,12 +179,14 @@ function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
 export function probedSnapshot(health: ServerHealth, master: ServerHealth | null, now: number) {
   const { server, report, downSinceMs, answeredAtMs } = health;
   const [position, reference] = [report?.position ?? null, health === master ? null : master?.report?.position];
+  const { waitsFor = 0, acknowledgers = [] } = master?.report ?? {};
   return {
     server,
     priority: report?.priority ?? null,
     position,
     lagBytes: position && reference ? lagBehind(reference, position) : null,
     isLinked: report?.upstream?.isLinked === true && !health.isDropped,
+    ...(waitsFor > 0 && acknowledgers.includes(server) && { isSynchronous: true as const }),
     isSdown: health.isDown,
     sdownForMs: downSinceMs === null ? null : now - downSinceMs,
     answeredAgoMs: answeredAtMs === null ? null : Math.max(0, Math.round(now - answeredAtMs)),

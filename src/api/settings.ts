@@ -79,6 +79,7 @@ export function shownConfig(config: MonitorConfig): Settings {
     address: config.address,
     resp_port: config.respPort,
     http_port: config.httpPort,
+    ...(config.patroniPorts && { patroni_ports: config.patroniPorts }),
     http_names: config.httpNames,
     data_dir: dirname(config.stateFile),
     peers: config.peers,

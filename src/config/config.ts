@@ -19,6 +19,8 @@ export interface MonitorConfig {
   readonly monitor: MonitorId;
   readonly respPort: number;
   readonly httpPort: number;
+  /** Absent if there are none. */
+  readonly patroniPorts?: readonly PatroniPort[];
   /** Additional names accepted in the HTTP Host header. */
   readonly httpNames: readonly string[];
   readonly stateFile: string;
@@ -172,4 +174,13 @@ export interface VirtualAddress {
 /** CIDR notation. */
 export function virtualAddressText({ address, prefix }: VirtualAddress): string {
   return `${address}/${prefix}`;
+}
+
+/** A port that answers health checks about one group as Patroni does. */
+export interface PatroniPort {
+  readonly port: number;
+  readonly group: string;
+  readonly listen?: string | undefined;
+  /** Each is `name=value`. */
+  readonly tags: readonly string[];
 }

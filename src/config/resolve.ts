@@ -37,6 +37,7 @@ export function resolveConfig(tree: ConfigTree, external: ExternalValues): Monit
     monitor: self,
     respPort: monitor.resp_port,
     httpPort: monitor.http_port,
+    ...(monitor.patroni_ports && { patroniPorts: monitor.patroni_ports }),
     httpNames: monitor.http_names,
     stateFile: join(monitor.data_dir, 'state.json'),
     eventFile: join(monitor.data_dir, 'events.jsonl'),

@@ -83,7 +83,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   return {
     listen: async () => {
       await resp.listen();
-      http = await createHttpPorts(options, shared);
+      http = await createHttpPorts(options, shared, { accept: (socket, next) => tls.accept(socket, next, 'health') });
       for (const server of http.servers) await server.listen();
     },
     admitPeers: () => daemon.links.admit(),
@@ -112,7 +112,11 @@ type Shared = Pick<
 >;
 
 /** Imported after the RESP port is open, so that master discovery does not wait for it. */
-async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
+async function createHttpPorts(
+  options: MonitorPortsOptions,
+  shared: Shared,
+  optionalTls: Pick<TlsAcceptor, 'accept'>,
+): Promise<HttpPorts> {
   const { config, credentials } = options;
   const [host, port] = [listenAddressOf(config), config.httpPort];
   const { Metrics } = await import('../ports/metrics/metrics.js');
@@ -129,7 +133,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
     ...config.httpNames,
     ...localHostNames(hostname(), readIfExists(RESOLV_CONF)),
   ];
-  const server = createHttpServer({
+  const main = {
     ...shared,
     scheduler,
     diagnosis,
@@ -140,8 +144,11 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
     secrets: credentials.secrets,
     metrics,
     lag,
-  });
-  return { servers: [server], sources: [metrics, lag, scheduler] };
+  };
+  const forPatroni = (config.patroniPorts ?? []).map((patroni) =>
+    createHttpServer({ ...main, host: patroni.listen ?? host, port: patroni.port, patroni, tls: optionalTls }),
+  );
+  return { servers: [createHttpServer(main), ...forPatroni], sources: [metrics, lag, scheduler] };
 }
 
 async function openCertificateEnds({ credentials, daemon, timers }: MonitorPortsOptions): Promise<CertificateEnds> {

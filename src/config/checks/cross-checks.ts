@@ -1,6 +1,6 @@
 // Validation rules that involve more than one key.
 
-import { HTTP_PORT, RESP_PORT, isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
+import { HTTP_PORT, PATRONI_PORT, RESP_PORT, isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
 import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
 import { endpoint, hostAddress } from '../../platform/values/address.js';
 import { virtualAddressIssues } from './virtual-address-checks.js';
@@ -107,9 +107,19 @@ function serversAtMonitors(servers: readonly UniqueValue[], monitors: readonly U
 }
 
 function samePorts(data: unknown): Issue[] {
-  const path = ['monitor', 'http_port'];
-  if (respPortIn(data) !== read(data, path, HTTP_PORT)) return [];
-  return [{ path, problem: 'is the same as resp_port', hint: 'use different ports' }];
+  const listed = valueAt(data, ['monitor', 'patroni_ports']);
+  const keys = [
+    ['resp_port', ['monitor', 'resp_port'], RESP_PORT] as const,
+    ['http_port', ['monitor', 'http_port'], HTTP_PORT] as const,
+    ...(Array.isArray(listed) ? listed : []).map(
+      (_, index) =>
+        [`patroni_ports[${index}].port`, ['monitor', 'patroni_ports', index, 'port'], PATRONI_PORT] as const,
+    ),
+  ].map(([name, path, fallback]) => ({ name, path, port: read(data, path, fallback) }));
+  return keys.flatMap(({ path, port }, index) => {
+    const same = keys.slice(0, index).find((each) => each.port === port);
+    return same === undefined ? [] : { path, problem: `is the same as ${same.name}`, hint: 'use different ports' };
+  });
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import * as z from 'zod/mini';
 import { MAX_MEMBERS } from '../../../sentinel/index.js';
-import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
+import { HTTP_PORT, PATRONI_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
 import {
   endpoint,
@@ -23,6 +23,25 @@ import { RECEIVER_TYPES, receiverUrl } from './receiver-types.js';
 import type { Kind } from '../../platform/values/reading.js';
 
 const path = text('a path');
+
+const tag: Kind<string> = {
+  form: '`name=value`',
+  read: (input) =>
+    typeof input === 'string' && /^[^=]+=/.test(input)
+      ? { value: input }
+      : { problem: 'is not a tag', hint: 'a name and a value, such as datacenter=east' },
+};
+
+const patroniPort = z.strictObject({
+  port: withDefault(
+    portNumber,
+    PATRONI_PORT,
+    "A further port, which serves only [Patroni's health checks](../guides/load-balancers.md#a-configuration-written-for-patroni), with `/` as the check for the master.",
+  ),
+  group: required(plainName, 'The group whose local server the checks describe.'),
+  listen: optional(listenAddress, 'as `monitor.listen`', 'The local address for this port.'),
+  tags: optionalList(tag, 'The tags of this host, which a check can require with `?tag_NAME=VALUE`.'),
+});
 
 const auth = z.strictObject({
   user: optional(
@@ -197,6 +216,7 @@ const monitor = z.strictObject({
     text('a host name'),
     'Names accepted in the HTTP `Host` header, in addition to the local addresses and host names.',
   ),
+  patroni_ports: z.optional(z.array(patroniPort).check(z.maxLength(16))),
   data_dir: withDefault(path, '/var/lib/quorate', 'Directory for persistent state; created on the first write.'),
   peers: optionalList(
     endpoint,

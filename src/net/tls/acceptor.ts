@@ -42,12 +42,15 @@ export class TlsAcceptor {
     this.#pools = { peers: createPool(options), clients: createPool(options) };
   }
 
-  /** Calls `next` once the handshake is complete, or once the connection is known to be permitted plaintext. */
-  accept(socket: Socket, next: (socket: Socket) => void, port?: 'resp'): void {
+  /**
+   * Calls `next` once the handshake is complete, or once the connection is known to be permitted plaintext. A port for
+   * health checks always permits that.
+   */
+  accept(socket: Socket, next: (socket: Socket) => void, port?: 'resp' | 'health'): void {
     const { tls, scheduler, isPeerHost } = this.#options;
-    const secureContext = tls.context(port);
+    const secureContext = tls.context(port === 'resp' ? port : undefined);
     if (secureContext === null) return next(socket);
-    const acceptsPlain = tls.settings()?.acceptsPlain === true;
+    const acceptsPlain = port === 'health' || tls.settings()?.acceptsPlain === true;
     const isPeer = (): boolean => isPeerHost(plainAddress(socket.remoteAddress));
     const { connectionLimits, handshakes } = isPeer() ? this.#pools.peers : this.#pools.clients;
     // A TLS client speaks at once, so one that is still silent is an idle plaintext client, as in a connection pool.

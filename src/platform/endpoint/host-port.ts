@@ -84,6 +84,7 @@ const HOST_NAME = /^[a-z\d_][a-z\d_-]{0,62}(?:\.[a-z\d_][a-z\d_-]{0,62})*$/;
 export const RESP_PORT = 26379;
 
 export const HTTP_PORT = 8379;
+export const PATRONI_PORT = 8008;
 
 /** Returns a formatter that omits the port if the host alone identifies every server. */
 export function shownAddresses(servers: readonly string[]): (server: string) => string {

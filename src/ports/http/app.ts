@@ -13,6 +13,7 @@ import { FEW_GROUPS } from '../../net/client-limits/group-scan.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { createPageHandlers } from '../page/page-handlers.js';
 import type { Role } from '../../config/cluster/access.js';
+import type { PatroniPort } from '../../config/config.js';
 import { isMapping } from '../../config/file/path.js';
 import type { Diagnosis } from '../../api/diagnosis.js';
 import type { Supervisor } from '../../api/supervisor.js';
@@ -23,6 +24,7 @@ import { createChangeAudit } from './change-audit.js';
 import { errorAnswer } from '../../api/error.js';
 import { createGroupDocuments } from '../../api/group.js';
 import { isAllowedHost, requireAllowedHost } from './host-names.js';
+import { patroniProbes } from './patroni-probes.js';
 import { PROBES } from './probes.js';
 import { allowQueryKeys, requireText } from './requests.js';
 import { createCaches, type RouteContext } from './route.js';
@@ -69,9 +71,28 @@ export function createApp(options: AppOptions): RequestListener {
   };
 }
 
+/** Like Patroni, it needs no Host header and ignores unknown parameters. */
+export function createPatroniApp({ supervisor, log }: AppOptions, port: PatroniPort): RequestListener {
+  const app = createExpress();
+  for (const { paths, handle } of patroniProbes(supervisor, port))
+    app
+      .route([...paths])
+      .get(handle)
+      .options(handle)
+      .all(refuseMethod('GET, HEAD, OPTIONS'));
+  app.use((_request, response) => refuseRequest(response, 404, 'this port serves only health checks'));
+  app.use(errorHandler(log));
+  return (request, response) =>
+    hasPath(request) ? void app(request, response) : refuseRequest(response, 400, 'a valid path is required');
+}
+
 /** Node and express would refuse these requests, too, but not with a JSON document. */
-function isComplete({ url = '', headers, httpVersion }: IncomingMessage): boolean {
-  return (headers.host !== undefined || httpVersion === '1.0') && (url.startsWith('/') || URL.canParse(url));
+function isComplete(request: IncomingMessage): boolean {
+  return (request.headers.host !== undefined || request.httpVersion === '1.0') && hasPath(request);
+}
+
+function hasPath({ url = '' }: IncomingMessage): boolean {
+  return url.startsWith('/') || URL.canParse(url);
 }
 
 /** Refuses a request before it reaches the router, and closes the connection. */
@@ -81,7 +102,7 @@ export function refuseRequest(response: ServerResponse, status: number, problem:
   response.setHeader('Content-Type', 'application/json').setHeader('Connection', 'close').end(JSON.stringify(document));
 }
 
-function createRouter(options: AppOptions, scrape: RequestHandler): Express {
+function createExpress(): Express {
   const app = express();
   app.disable('x-powered-by');
   app.disable('etag');
@@ -91,6 +112,11 @@ function createRouter(options: AppOptions, scrape: RequestHandler): Express {
     response.set(COMMON_HEADERS);
     next();
   });
+  return app;
+}
+
+function createRouter(options: AppOptions, scrape: RequestHandler): Express {
+  const app = createExpress();
   const requireHost = requireAllowedHost(options.allowedHosts);
   // Probes accept any host name, because load balancers forward whatever they get. They reveal only health.
   addProbes(app, options.supervisor);

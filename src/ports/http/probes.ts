@@ -27,57 +27,99 @@ interface Probe {
   readonly handle: (supervisor: Supervisor, request: Request, response: Response) => void;
 }
 
+/** What the local server is to a load balancer. Each path is a condition on these. */
+export interface Fitness {
+  readonly isPrimary: boolean;
+  /** A master that readers may use. */
+  readonly isReadableMaster: boolean;
+  /** A replica that readers may use. */
+  readonly isReplica: boolean;
+  readonly isSynchronous: boolean;
+  readonly isReady: boolean;
+  readonly isRunning: boolean;
+}
+
+/** Patroni's paths, which both kinds of port serve. The first of a row is described, and the others are its aliases. */
+export const CHECKS: readonly (readonly [paths: readonly string[], summary: string, test: (is: Fitness) => boolean])[] =
+  [
+    [['/primary', '/master', '/leader', '/read-write'], 'is the master and accepts writes', (is) => is.isPrimary],
+    [
+      ['/replica'],
+      'is a replica that is connected to the master and has finished syncing, and is not in `never_read`',
+      (is) => is.isReplica,
+    ],
+    [
+      ['/read-only'],
+      'passes `/replica`, or is the master, even if it refuses writes',
+      (is) => is.isReadableMaster || is.isReplica,
+    ],
+    [
+      ['/sync', '/synchronous', '/quorum'],
+      'passes `/replica`, and the master counts its acknowledgements',
+      (is) => is.isReplica && is.isSynchronous,
+    ],
+    [['/async', '/asynchronous'], 'passes `/replica`, but not `/sync`', (is) => is.isReplica && !is.isSynchronous],
+    [
+      ['/read-only-sync', '/read-only-synchronous', '/read-only-quorum'],
+      'passes `/sync`, or is the master',
+      (is) => is.isReadableMaster || (is.isReplica && is.isSynchronous),
+    ],
+    [['/standby-leader', '/standby_leader'], 'leads a standby cluster, which it never does', () => false],
+    [['/readiness'], 'passes `/primary` or `/replica`, whatever `never_read` says', (is) => is.isReady],
+    [['/health'], 'is running', (is) => is.isRunning],
+    // Any response proves liveness, because requests share a thread with the monitor's own work.
+    [['/liveness'], 'is in any state: this checks only that the monitor is running', () => true],
+  ];
+
 export const PROBES: readonly Probe[] = [
-  serverProbe('/primary', 'is the master and accepts writes', acceptsWrites),
-  serverProbe('/master', 'passes `/primary`', acceptsWrites),
-  serverProbe('/read-write', 'passes `/primary`', acceptsWrites),
-  serverProbe(
-    '/replica',
-    'is a replica that is connected to the master and has finished syncing, and is not in `never_read`',
-    isReadable,
+  ...CHECKS.flatMap(([paths, summary, test]) =>
+    paths.map((path, index) => probe(path, index === 0 ? summary : `passes \`${paths[0]}\``, test)),
   ),
-  serverProbe(
-    '/read-only',
-    'passes `/replica`, or is the master, even if it refuses writes',
-    (local, ...limits) => isMaster(local) || isReadable(local, ...limits),
-  ),
-  serverProbe(
-    '/readiness',
-    'passes `/primary` or `/replica`, whatever `never_read` says',
-    (local, maxLagBytes) => acceptsWrites(local) || isLinkedReplica(local, maxLagBytes),
-  ),
-  serverProbe('/health', 'is running', isRunning),
-  // Any response proves liveness, because requests share a thread with the monitor's own work.
-  probe('/liveness', 'is in any state: this checks only that the monitor is running', () => true),
   ping('/v2/ping/net/:netid', 'is running', 200),
   ping('/v2/ping/net/:netid/se', 'passes `/primary`', 503),
 ];
 
+/** For a host that does not have exactly one server of the group. */
+export const UNFIT: Fitness = {
+  isPrimary: false,
+  isReadableMaster: false,
+  isReplica: false,
+  isSynchronous: false,
+  isReady: false,
+  isRunning: false,
+};
+
 /** A null `maxLagBytes` allows any lag. */
-type Test<Server> = (local: Server, maxLagBytes: number | null, neverRead: readonly string[]) => boolean;
-
-function isReadable(local: LocalServer, maxLagBytes: number | null, neverRead: readonly string[]): boolean {
-  return isLinkedReplica(local, maxLagBytes) && !neverRead.includes(local.server.server);
+export function fitnessOf(local: LocalServer, maxLagBytes: number | null, neverRead: readonly string[]): Fitness {
+  const [isPrimary, isLinked] = [acceptsWrites(local), isLinkedReplica(local, maxLagBytes)];
+  return {
+    isPrimary,
+    isReadableMaster: isMaster(local),
+    isReplica: isLinked && !neverRead.includes(local.server.server),
+    isSynchronous: local.view.isLinked && local.server.isSynchronous === true,
+    isReady: isPrimary || isLinked,
+    isRunning: isRunning(local),
+  };
 }
 
-function serverProbe(path: string, summary: string, test: Test<LocalServer>): Probe {
-  return probe(path, summary, (local, ...limits) => local !== null && test(local, ...limits));
-}
-
-function probe(path: string, summary: string, test: Test<LocalServer | null>): Probe {
+function probe(path: string, summary: string, test: (is: Fitness) => boolean): Probe {
   const handle: Probe['handle'] = (supervisor, request, response) => {
     const query = queryOf(request);
     const maxLagBytes = readLag(query.get('lag'));
     const group = query.get('group') ?? supervisor.groupNames()[0] ?? '';
-    respond({ supervisor, request, response, group }, (snapshot) => {
-      const local = findLocalServer(snapshot);
-      return {
-        status: test(local, maxLagBytes, supervisor.settings(group)?.neverRead ?? []) ? 200 : 503,
-        body: probeDocument(snapshot, local),
-      };
-    });
+    const neverRead = () => supervisor.settings(group)?.neverRead ?? [];
+    respondAboutServer({ supervisor, request, response, group }, (local) =>
+      test(local === null ? UNFIT : fitnessOf(local, maxLagBytes, neverRead())),
+    );
   };
   return { path, summary, query: ['group', 'lag'], handle };
+}
+
+export function respondAboutServer(call: ProbeCall, passes: (local: LocalServer | null) => boolean): void {
+  respond(call, (snapshot) => {
+    const local = findLocalServer(snapshot);
+    return { status: passes(local) ? 200 : 503, body: probeDocument(snapshot, local) };
+  });
 }
 
 function ping(path: string, summary: string, standbyStatus: 200 | 503): Probe {

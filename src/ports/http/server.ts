@@ -4,6 +4,7 @@
 import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { PatroniPort } from '../../config/config.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
@@ -11,7 +12,7 @@ import { ConnectionLimits, shareOf } from '../../net/client-limits/connection-li
 import { AppError, errorCode, errorMessage } from '../../platform/errors.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { errorAnswer } from '../../api/error.js';
-import { createApp, refuseRequest, type AppOptions } from './app.js';
+import { createApp, createPatroniApp, refuseRequest, type AppOptions } from './app.js';
 import { HttpConnection } from './connection.js';
 import { PendingConnections, ReplayCache } from './replay-cache.js';
 
@@ -25,6 +26,8 @@ export interface HttpServerOptions extends AppOptions {
   /** The file descriptors that the groups do not need. */
   readonly spareDescriptors?: () => number;
   readonly tcp: Tcp;
+  /** Makes this a port that serves only Patroni's health checks. */
+  readonly patroni?: PatroniPort;
 }
 
 export interface HttpServer {
@@ -38,7 +41,8 @@ export interface HttpServer {
 
 export function createHttpServer(given: HttpServerOptions): HttpServer {
   const { host, port, tcp, ...options } = given;
-  const server = createServer({ ...LIMITS, noDelay: false, requireHostHeader: false }, createApp(options));
+  const app = options.patroni === undefined ? createApp(options) : createPatroniApp(options, options.patroni);
+  const server = createServer({ ...LIMITS, noDelay: false, requireHostHeader: false }, app);
   server.maxHeadersCount = 64;
   const closeConnections = interceptConnections(server, given);
   server.on('clientError', (cause, socket) => handleClientError(cause, socket, options.limits));
@@ -50,7 +54,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
   return {
     listen: () =>
       tcp.listen(server, { host, port }).catch((cause: unknown) => {
-        throw listenError(cause, host, port);
+        throw listenError(cause, given);
       }),
     close: () => close(server, closeConnections),
     get port() {
@@ -103,10 +107,10 @@ function interceptConnections(
   };
 }
 
-function listenError(cause: unknown, host: string, port: number): AppError {
+function listenError(cause: unknown, { host, port, patroni }: HttpServerOptions): AppError {
   if (errorCode(cause) === 'EADDRINUSE') {
     return new AppError('E_PORT_IN_USE', `HTTP port in use: ${joinAddress(host, port)}`, {
-      hint: 'Stop the program that is using the port, or change http_port.',
+      hint: `Stop the program that is using the port, or change ${patroni === undefined ? 'http_port' : 'patroni_ports'}.`,
       cause,
     });
   }

@@ -35,6 +35,8 @@ export class Fleet {
   /** Null on loopback. Its fourth host is for clients. */
   readonly network: Network | null;
   readonly monitors = new Map<number, ProcessHandle>();
+  /** Further keys of the section `monitor`. */
+  monitorKeys: Readonly<Record<string, unknown>> = {};
   readonly #subnet: string;
   readonly #processes: ProcessHandle[] = [];
   readonly #remove: () => void;
@@ -91,6 +93,7 @@ export class Fleet {
         peers,
         data_dir: join(this.home(n), 'quorate'),
         secret_file: join(this.dir, 'secret'),
+        ...this.monitorKeys,
       };
       writeFileSync(
         this.configFile(n),

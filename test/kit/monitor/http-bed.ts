@@ -2,6 +2,7 @@
 
 import { request as startRequest } from 'node:http';
 import { createConnection } from 'node:net';
+import type { PatroniPort } from '../../../src/config/config.js';
 import { nodeTcp } from '../../../src/platform/endpoint/tcp.js';
 import { createHttpServer, type HttpServer } from '../../../src/ports/http/server.js';
 import type { Scheduler } from '../../../src/net/client-limits/scheduler.js';
@@ -28,6 +29,7 @@ export async function startHttpBed(
     metricsText?: () => string;
     scheduler?: Scheduler;
     lag?: Reception['lag'];
+    patroni?: PatroniPort;
   } = {},
 ): Promise<HttpBed> {
   const supervisor = createFakeSupervisor();
@@ -41,6 +43,7 @@ export async function startHttpBed(
     supervisor,
     host,
     port: options.port ?? 0,
+    ...(options.patroni && { patroni: options.patroni }),
     secrets: () => [options.secret ?? []].flat(),
     timers: systemTimers,
     metrics: {

@@ -235,6 +235,11 @@ describe('loadConfig', () => {
       '6:25  groups[0].servers[1]: is a host name, but the monitors are listed by IP address (found "ts02:6379"); write each host in the same way everywhere: 10.0.0.5',
     ],
     [
+      'a port for Patroni that is in use',
+      monitorWith('patroni_ports: [{ group: a, port: 8379 }]'),
+      '3:37  monitor.patroni_ports[0].port: is the same as http_port (found 8379); use different ports',
+    ],
+    [
       'equal ports',
       monitorWith('http_port: 26379'),
       '3:14  monitor.http_port: is the same as resp_port (found 26379); use different ports',

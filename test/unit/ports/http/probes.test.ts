@@ -109,13 +109,13 @@ describe('the probes for load balancers', () => {
     });
   }
 
-  it('have two aliases for /primary', async () => {
+  it('have three aliases for /primary', async () => {
     for (const [snapshot, status] of [
       [asMaster(), 200],
       [asReplica(), 503],
     ] as const) {
       bed.supervisor.snapshots = [snapshot];
-      expect([await statusOf('/master'), await statusOf('/read-write')]).to.deep.equal([status, status]);
+      for (const path of ['/master', '/leader', '/read-write']) expect(await statusOf(path), path).to.equal(status);
     }
   });
 
@@ -223,5 +223,64 @@ describe('the probes for load balancers', () => {
     const headers = { Host: 'redis.example' };
     expect((await ask(bed, '/primary', { headers })).status).to.equal(200);
     expect((await ask(bed, '/v2/ping/net/1/', { headers })).status).to.equal(200);
+  });
+});
+
+describe('a port for the health checks of Patroni', () => {
+  const bed = useHttpBed({ patroni: { port: 0, group: 'telemetry', tags: ['site=east'] } });
+  const statusOf = async (path: string, method = 'GET') => (await ask(bed, path, { method })).status;
+
+  const PRIMARY = '/ /primary /master /leader /read-write';
+  const SYNC = '/sync /synchronous /quorum';
+  const ASYNC = '/async /asynchronous';
+  const READ_SYNC = '/read-only-sync /read-only-quorum';
+  const UP = '/health /liveness';
+  const ALL = `${PRIMARY} /replica /read-only ${SYNC} ${ASYNC} ${READ_SYNC} /standby-leader /readiness ${UP}`.split(
+    ' ',
+  );
+  const OF_MASTER = `${PRIMARY} /read-only ${READ_SYNC} /readiness ${UP}`;
+  const waiting = { writeStop: { cause: 'few-replicas', linked: 0, needed: 1 } } as const;
+
+  for (const [what, snapshot, passes] of [
+    ['a master', asMaster(), OF_MASTER],
+    ['a master that waits for its synchronous replica', asMaster({ snapshot: waiting }), OF_MASTER],
+    ['a master without a lease', asMaster({ snapshot: { ...waiting, lease: UNLEASED } }), UP],
+    ['an asynchronous replica', asReplica(), `/replica /read-only ${ASYNC} /readiness ${UP}`],
+    [
+      'a synchronous replica',
+      asReplica({ server: { isSynchronous: true } }),
+      `/replica /read-only ${SYNC} ${READ_SYNC} /readiness ${UP}`,
+    ],
+    [
+      'a replica that has lost its master',
+      asReplica({ server: { isSynchronous: true }, view: { isLinked: false } }),
+      `/replica /read-only ${ASYNC} ${UP}`,
+    ],
+    ['a former master that has not been demoted', asReplica({ view: { role: 'master' } }), UP],
+    ['a server that is down', asReplica(GONE), '/liveness'],
+  ] as const) {
+    it(`describes ${what}`, async () => {
+      bed.supervisor.snapshots = [asMaster({ snapshot: { group: 'first' } }), snapshot];
+      for (const method of ['GET', 'HEAD', 'OPTIONS']) {
+        const statuses = await Promise.all(ALL.map((path) => statusOf(path, method)));
+        expect(statuses, method).to.deep.equal(ALL.map((path) => (passes.split(' ').includes(path) ? 200 : 503)));
+      }
+    });
+  }
+
+  it('reads parameters as Patroni does, and serves nothing else', async () => {
+    bed.supervisor.snapshots = [asReplica({ server: { lagBytes: 2_050_000 } })];
+    for (const [path, status] of Object.entries({
+      '/replica?lag=2MB': 200,
+      '/replica?lag=2000kB': 503,
+      '/async?lag=2049999': 503,
+      '/replica/?lag=much&unknown=1': 200,
+      '/replica?tag_site=east&replication_state=streaming': 200,
+      '/replica?tag_site=west': 503,
+      '/readiness?tag_site=west': 200,
+      '/metrics': 404,
+      '/api/v1/config': 404,
+    }))
+      expect(await statusOf(path), path).to.equal(status);
   });
 });
