@@ -1,6 +1,6 @@
 // Tests the alerting rules with promtool: records a series of scrapes and the alerts that must be firing.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
@@ -22,6 +22,8 @@ export function expectLastingAlerts(responses: readonly (string | null)[], alert
 export class AlertTrial {
   readonly #everySeconds: number;
   readonly #startSeconds: number;
+  /** Other series would only slow promtool down. */
+  readonly #used = new Set(readFileSync(RULES, 'utf8').match(/\w+/g));
   readonly #series = new Map<string, string[]>();
   readonly #expected: object[] = [];
   #scrapes = 0;
@@ -84,6 +86,7 @@ export class AlertTrial {
   }
 
   #put(name: string, labels: Readonly<Record<string, string>>, value: number): void {
+    if (!this.#used.has(name)) return;
     const pairs = Object.entries({ ...labels, job: 'quorate' }).map(([key, text]) => `${key}=${JSON.stringify(text)}`);
     const key = `${name}{${pairs.join(',')}}`;
     const values = this.#series.get(key) ?? Array.from({ length: this.#scrapes }, () => '_');

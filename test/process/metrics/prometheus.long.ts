@@ -38,7 +38,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
       notifications: [{ name: 'hook', type: 'program', command: ['/bin/true'] }],
       group: {
         backup: { interval: '1h' },
-        virtual_addresses: [{ address: '10.0.0.100/32', interface: 'lo' }],
+        virtual_addresses: [{ address: '10.0.0.100/32', interface: 'eth0' }],
         address_mode: 'hooks',
         address_hooks: { claim: isPlugged, release: ['/bin/true'], verify: isPlugged },
       },
