@@ -351,6 +351,7 @@ groups:
     #auth: { user: quorate, password: "change me" }
     #rabbitmq:
       #management_port: 15672
+      #path_prefix: /rabbitmq          # default: none
       #distribution_port: 25672
       #cluster_name: exchange          # default: any name
       #vhost: /

@@ -7,9 +7,8 @@ import { runToEnd } from '../../platform/processes/run-command.js';
 import { portNumber } from '../../platform/values/address.js';
 import { optional, optionalList } from '../../platform/values/key.js';
 import { duration } from '../../platform/values/quantity.js';
-import { text } from '../../platform/values/word.js';
+import { text, urlPath } from '../../platform/values/word.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
-import { urlPath } from '../http/http-kind.js';
 import { createWebClient, portState, type WebClientOptions } from '../http/web-client.js';
 
 export const CHECK_KEYS = {

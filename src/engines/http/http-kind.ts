@@ -4,22 +4,13 @@ import * as z from 'zod/mini';
 import { healthyReport, type ProbeResult } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { withDefault } from '../../platform/values/key.js';
-import type { Kind } from '../../platform/values/reading.js';
-import { wholeNumber } from '../../platform/values/word.js';
+import { urlPath, wholeNumber } from '../../platform/values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faults.js';
 import { prepareTls } from './prepare-tls.js';
 import { createWebClient, type WebResponse } from './web-client.js';
 
-export const urlPath: Kind<string> = {
-  form: 'a URL path',
-  read: (input) =>
-    typeof input === 'string' && /^\/[!-~]{0,1000}$/.test(input)
-      ? { value: input }
-      : { problem: 'is not a URL path', hint: 'a path without spaces that starts with /, such as /health' },
-};
-
-const KEYS = {
+export const KEYS = {
   http: z.optional(
     z.strictObject({
       path: withDefault(urlPath, '/', 'A member is healthy if a GET of this path returns a status from 200 to 399.'),

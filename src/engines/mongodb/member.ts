@@ -9,6 +9,7 @@ import {
   type ServerReport,
   type WriteRefusal,
 } from '../../../sentinel/index.js';
+import { errorMessage } from '../../platform/errors.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faults.js';
@@ -49,6 +50,8 @@ export class MongoMember implements WatchedServer {
   name: string | null = null;
   /** Null for an unreachable member or an arbiter. */
   view: MemberView | null = null;
+  /** Whether it is locked against writes, or that could not be checked. */
+  isInDoubt = false;
   readonly #set: ReplicaSet;
   #report: { readonly result: ServerReport; readonly untilMs: number } | null = null;
   #connectedAtMs = Number.NEGATIVE_INFINITY;
@@ -87,9 +90,11 @@ export class MongoMember implements WatchedServer {
       const isOpen = await this.#acceptsClients(connectMs, timeoutMs);
       // This also detects a member that has just exited.
       const obstacle = await writeObstacle(this.client, view, timeoutMs);
+      this.isInDoubt = obstacle?.refusal === 'locked' || obstacle?.word === UNCHECKED;
       const result = this.#reportOf(view, isOpen ? obstacle : noConnections(view));
       // A replica's first reports may not yet map its primary to an address.
-      const isSettled = result.refusal === null && (result.role === 'master' || result.upstream !== null);
+      const isSettled =
+        result.refusal === null && !this.isInDoubt && (result.role === 'master' || result.upstream !== null);
       this.#report = { result, untilMs: isSettled ? timers.nowMs() + reportMs : 0 };
       return this.#report.result;
     } catch (error) {
@@ -220,8 +225,21 @@ export class MongoMember implements WatchedServer {
       concerns: [
         ...(obstacle === null ? [] : [{ word: obstacle.word, text: obstacle.text }]),
         ...this.#concernsOf(view, lag ?? 0),
+        ...this.#heartbeatConcerns(view),
       ],
     };
+  }
+
+  /** The replica set's own health check. A member that is down for this monitor too has its own status. */
+  #heartbeatConcerns({ own, status }: MemberView): readonly Concern[] {
+    const responding = [...this.#set.members.values()].flatMap(({ view }) => view?.own.name ?? []);
+    const lost = status.members.filter(({ name, health }) => health === 0 && responding.includes(name));
+    const names = lost
+      .slice(0, 5)
+      .map(({ name }) => name)
+      .join(', ');
+    const text = `The heartbeats from ${own.name} to ${names} fail. Check the network and the keys between them; rs.status() has the error`;
+    return lost.length === 0 ? [] : [{ word: null, text }];
   }
 
   #concernsOf({ own: { name, stateStr }, config }: MemberView, lagSeconds: number): readonly Concern[] {
@@ -281,13 +299,22 @@ const noopSchema = z.object({ writePeriodicNoops: z.literal(true), periodicNoopI
 /** Time allowed for replication, on top of the two periods within which an idle primary writes a no-op. */
 const COMMIT_SECONDS = 10;
 
-/** Null if nothing blocks writes. Rejects with `ProbeFailure`. */
-async function writeObstacle(client: DirectClient, view: MemberView, timeoutMs: number): Promise<WriteObstacle | null> {
+const UNCHECKED = 'unchecked';
+
+/** Null if nothing blocks writes. A query that fails is no evidence of that. Rejects with `ProbeFailure`. */
+function writeObstacle(client: DirectClient, view: MemberView, timeoutMs: number): Promise<WriteObstacle | null> {
+  return findObstacle(client, view, timeoutMs).catch((error: unknown) => {
+    if (error instanceof ProbeFailure) throw error;
+    // Its state says already that it does not work.
+    if (!USUAL_STATES.has(view.own.stateStr)) return null;
+    const text = `Quorate cannot check whether ${view.own.name} accepts writes: ${errorMessage(error).slice(0, 200)}`;
+    return { refusal: null, word: UNCHECKED, text };
+  });
+}
+
+async function findObstacle(client: DirectClient, view: MemberView, timeoutMs: number): Promise<WriteObstacle | null> {
   const { own, status, config } = view;
-  const send = (command: Document): Promise<unknown> =>
-    client
-      .run(command, timeoutMs)
-      .catch((error: unknown) => (error instanceof ProbeFailure ? Promise.reject(error) : null));
+  const send = (command: Document): Promise<unknown> => client.run(command, timeoutMs);
   if (operationsSchema.safeParse(await send({ currentOp: 1, $ownOps: true })).success) {
     const text = `${own.name} is locked against writes. When the backup has finished, run db.fsyncUnlock() on it`;
     return { refusal: 'locked', word: 'locked', text };

@@ -23,7 +23,7 @@ export function steerMongodb(set: ReplicaSet): Steering {
   return {
     whyNeeded: (server) => {
       const primary = primaryOf(set);
-      return typeof primary === 'string' ? primary : whyNeeded(primary.view, set.members.get(server)?.name ?? '');
+      return typeof primary === 'string' ? primary : whyNeeded(set, primary.view, server);
     },
     leads: (server) => stateOf(server) === 'PRIMARY',
     stepDown: () => stepDown(set),
@@ -71,22 +71,30 @@ export async function requirePrimary(set: ReplicaSet, find = primaryOf): Promise
   return primary;
 }
 
-/** Writes with `w: majority` need data-bearing members, so arbiters do not count. */
-function whyNeeded(view: MemberView, name: string): string | null {
+/**
+ * Writes with `w: majority` need data-bearing members, so arbiters do not count. Nor does a member that this monitor
+ * cannot query: its name is unknown, so it may be the server itself.
+ */
+function whyNeeded({ members }: ReplicaSet, view: MemberView, server: ServerId): string | null {
   const { status, config, own } = view;
   const voters = config.members.filter(({ votes }) => votes > 0).map(({ host }) => host);
-  const left = status.members.filter(
-    (each) => each.name !== name && voters.includes(each.name) && ['PRIMARY', 'SECONDARY'].includes(each.stateStr),
+  const working = status.members.filter(({ stateStr }) => ['PRIMARY', 'SECONDARY'].includes(stateStr));
+  const seenAs = (name: string) => [...members.values()].find((member) => member.view?.own.name === name);
+  const unseen = working.find(({ name }) => seenAs(name) === undefined);
+  if (unseen !== undefined) return `${unseen.name} is working according to the primary, but cannot be queried`;
+  const left = working.filter(
+    ({ name }) => voters.includes(name) && seenAs(name)?.server !== server && seenAs(name)?.isInDoubt === false,
   );
   const needed = majorityOf(voters.length);
   if (left.length < needed) return `${left.length} voting members with data would be left, and ${needed} are needed`;
-  return own.name === name && successorsIn(view).length === 0 ? NO_SUCCESSOR : null;
+  return own.name === members.get(server)?.name && successorsIn(view).length === 0 ? NO_SUCCESSOR : null;
 }
 
 const NO_SUCCESSOR = 'no electable secondary has caught up';
 
 function successorsIn({ status, config }: MemberView): readonly string[] {
-  const isNear = (name: string): boolean => (lagSecondsOf(status, name) ?? 0) <= CATCH_UP_SECONDS;
+  const isNear = (name: string): boolean =>
+    (lagSecondsOf(status, name) ?? Number.POSITIVE_INFINITY) <= CATCH_UP_SECONDS;
   const isElectable = (name: string): boolean =>
     config.members.some(({ host, priority }) => host === name && priority > 0);
   return status.members.flatMap(({ name, stateStr }) =>

@@ -5,7 +5,7 @@ import { portNumber } from '../../platform/values/address.js';
 import { optional, optionalList, withDefault } from '../../platform/values/key.js';
 import { duration } from '../../platform/values/quantity.js';
 import type { Kind } from '../../platform/values/reading.js';
-import { text } from '../../platform/values/word.js';
+import { text, urlPath } from '../../platform/values/word.js';
 
 const pattern: Kind<string> = {
   form: 'a regular expression',
@@ -22,6 +22,7 @@ const NO_PATTERN = { problem: 'is not a regular expression', hint: "a pattern in
 
 const rabbitmq = z.strictObject({
   management_port: withDefault(portNumber, 15_672, 'Port of the management plugin, on each node.'),
+  path_prefix: optional(urlPath, 'none', "The value of `management.path_prefix` in the nodes' rabbitmq.conf."),
   distribution_port: withDefault(
     portNumber,
     25_672,

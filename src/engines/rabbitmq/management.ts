@@ -36,12 +36,30 @@ const queueSchema = z.object({
   synchronised_slave_nodes: names,
 });
 
+const criticalSchema = z.object({ queues: z.array(z.object({ name, virtual_host: name })) });
+const downVhostsSchema = z.object({ 'virtual-hosts': z.array(name) });
+const alarmsSchema = z.object({ alarms: z.array(z.object({ node: name, resource: name })) });
+
 /** The cluster as one node sees it. */
 export interface ClusterView {
   readonly kind: 'view';
   readonly overview: z.output<typeof overviewSchema>;
   readonly nodes: readonly z.output<typeof nodeSchema>[];
   readonly queues: readonly Queue[];
+  /** The virtual hosts whose queues are missing from `queues`, because the user has no permissions there. */
+  readonly hiddenVhosts: readonly string[];
+  readonly health: Health;
+}
+
+/** What the node's own health checks say. They cover all virtual hosts, and need no statistics. */
+export interface Health {
+  /** Those that refuse clients on this node. */
+  readonly downVhosts: readonly string[];
+  readonly alarms: readonly { readonly node: string; readonly resource: string }[];
+  /** The replicated queues that cannot do without this node. */
+  readonly criticalQueues: readonly Pick<Queue, 'name' | 'vhost'>[];
+  /** The checks that gave no usable answer. */
+  readonly unanswered: readonly string[];
 }
 
 export type Queue = z.output<typeof queueSchema>;
@@ -52,11 +70,53 @@ export async function readView(web: WebClient, timeoutMs: number): Promise<Clust
     readDocument(web, `${path}?columns=${Object.keys(fields).join(',')}`, schema, timeoutMs);
   const overview = await read('/api/overview', overviewSchema, overviewSchema.shape);
   if (overview.kind !== 'document') return overview;
+  const checking = readHealth(web, timeoutMs);
   const nodes = await read('/api/nodes', z.array(nodeSchema), nodeSchema.shape);
   if (nodes.kind !== 'document') return nodes;
+  // Every virtual host has exchanges, which are hidden with its queues. In this order, one that is created or revealed
+  // between the requests counts as hidden.
+  const exchanges = await read('/api/exchanges', z.array(z.object({ vhost: name })), { vhost: name });
+  if (exchanges.kind !== 'document') return exchanges;
   const queues = await read('/api/queues', z.array(queueSchema), queueSchema.shape);
   if (queues.kind !== 'document') return queues;
-  return { kind: 'view', overview: overview.value, nodes: nodes.value, queues: queues.value };
+  const vhosts = await read('/api/vhosts', z.array(z.object({ name })), { name });
+  if (vhosts.kind !== 'document') return vhosts;
+  const visible = new Set(exchanges.value.map(({ vhost }) => vhost));
+  return {
+    kind: 'view',
+    overview: overview.value,
+    nodes: nodes.value,
+    queues: queues.value,
+    hiddenVhosts: vhosts.value.map((each) => each.name).filter((each) => !visible.has(each)),
+    health: await checking,
+  };
+}
+
+async function readHealth(web: WebClient, timeoutMs: number): Promise<Health> {
+  const unanswered: string[] = [];
+  /** Resolves with the body of a check that fails. */
+  const ask = async <T>(check: string, schema: z.ZodMiniType<T>): Promise<T | undefined> => {
+    const reply = await web.send(`/api/health/checks/${check}`, timeoutMs);
+    // 404: this version has no such check. RabbitMQ 4 has dropped the one for mirrors, together with the mirrors.
+    if (reply.kind === 'page' && [200, 404].includes(reply.status)) return undefined;
+    const failure = reply.kind === 'page' ? schema.safeParse(parseJson(reply.text)).data : undefined;
+    if (failure === undefined) unanswered.push(check);
+    return failure;
+  };
+  const [vhosts, alarms, ...critical] = await Promise.all([
+    ask('virtual-hosts', downVhostsSchema),
+    ask('alarms', alarmsSchema),
+    ask('node-is-quorum-critical', criticalSchema),
+    ask('node-is-mirror-sync-critical', criticalSchema),
+  ]);
+  return {
+    downVhosts: vhosts?.['virtual-hosts'] ?? [],
+    alarms: alarms?.alarms ?? [],
+    criticalQueues: critical
+      .flatMap((each) => each?.queues ?? [])
+      .map((each) => ({ name: each.name, vhost: each.virtual_host })),
+    unanswered,
+  };
 }
 
 /**
@@ -74,15 +134,6 @@ export async function ping(web: WebClient, timeoutMs: number): Promise<NoReport 
   return reply.kind === 'document' ? null : reply;
 }
 
-/** The virtual hosts whose queues the user cannot see. Each has exchanges, which are hidden likewise. */
-export async function hiddenVhosts(web: WebClient, timeoutMs: number): Promise<readonly string[]> {
-  const all = await readDocument(web, '/api/vhosts?columns=name', z.array(z.object({ name })), timeoutMs);
-  const seen = await readDocument(web, '/api/exchanges?columns=vhost', z.array(z.object({ vhost: name })), timeoutMs);
-  if (all.kind !== 'document' || seen.kind !== 'document') throw new Error('its virtual hosts cannot be listed');
-  const visible = new Set(seen.value.map(({ vhost }) => vhost));
-  return all.value.map((each) => each.name).filter((each) => !visible.has(each));
-}
-
 async function readDocument<T>(
   web: WebClient,
   path: string,
@@ -96,6 +147,7 @@ async function readDocument<T>(
   if (reply.status === 401) return faulty('wrong-password', 'authentication failed: check auth');
   if (reply.status >= 500) return { kind: 'loading' };
   const { data: value } = schema.safeParse(parseJson(reply.text));
-  const detail = 'its management port does not respond like RabbitMQ: check rabbitmq.management_port';
+  const detail =
+    'its management port does not respond like RabbitMQ: check rabbitmq.management_port and rabbitmq.path_prefix';
   return value === undefined ? faulty('other-engine', detail) : { kind: 'document', value };
 }

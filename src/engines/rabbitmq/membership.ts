@@ -8,14 +8,13 @@ import {
   type MemberChange,
   type MemberStep,
 } from '../contract/members.js';
-import { removalProblem } from './findings.js';
-import { hiddenVhosts, type ClusterView } from './management.js';
+import { blindSpot, removalProblem } from './findings.js';
+import type { ClusterView } from './management.js';
 import type { Cluster } from './node.js';
 import type { Reporter } from './steering.js';
 import { nodeArgument, runTool, type ToolCall } from './tools.js';
 
 const TOOL_TIMEOUT_MS = 600_000;
-const READ_TIMEOUT_MS = 10_000;
 
 export async function planMembers(cluster: Cluster, { kind, server }: MemberChange): Promise<readonly MemberStep[]> {
   const plan = new Plan(cluster, server);
@@ -81,19 +80,14 @@ class Plan {
     return [...(isUp ? [] : [start]), ...(this.#hasReplicas(view, name) ? [] : this.#growth(name))];
   }
 
-  async removal({ node, view }: Reporter, { name, isUp }: ClusterMember): Promise<readonly MemberStep[]> {
-    const [hidden] = await hiddenVhosts(node.web, READ_TIMEOUT_MS);
-    if (hidden !== undefined) {
-      const grant = `rabbitmqctl set_permissions -p ${hidden} ${this.#cluster.auth?.user} '' '' ''`;
-      throw new Error(`the queues of the virtual host ${hidden} cannot be checked: run ${grant}`);
-    }
-    requireRemovable(view, name);
-    const [other, leaving] = [view.overview.node, nodeArgument(name)];
+  removal(reporter: Reporter, { name, isUp }: ClusterMember): readonly MemberStep[] {
+    requireRemovable(reporter, name);
+    const [other, leaving] = [reporter.view.overview.node, nodeArgument(name)];
     const text = `removing the queue replicas of ${name}`;
     // The tool succeeds even if it fails for some queues.
     const isShrunk = async () => (await this.reporter()).view.queues.every(({ members }) => !members.includes(name));
     const forget = async (): Promise<void> => {
-      requireRemovable((await this.reporter()).view, name);
+      requireRemovable(await this.reporter(), name);
       if (isUp) await this.#run('rabbitmqctl', name, 'stop_app');
       await this.#run('rabbitmqctl', other, 'forget_cluster_node', leaving);
     };
@@ -145,7 +139,7 @@ class Plan {
   }
 }
 
-function requireRemovable(view: ClusterView, name: string): void {
-  const problem = removalProblem(view, name);
+function requireRemovable({ node, view }: Reporter, name: string): void {
+  const problem = blindSpot(view, node.expectation().user) ?? removalProblem(view, name);
   if (problem !== null) throw new Error(problem);
 }

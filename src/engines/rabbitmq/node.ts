@@ -11,7 +11,7 @@ import { faulty } from '../contract/faults.js';
 import { portState, createWebClient, type NoReport, type WebClient } from '../http/web-client.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
 import { Canary } from './canary.js';
-import { concernsOf, leadersOn, type Expectation } from './findings.js';
+import { concernsOf, hasAlarm, leadersOn, type Expectation } from './findings.js';
 import type { RabbitmqSettings } from './keys.js';
 import { hasStarted, ping, readView, type ClusterView } from './management.js';
 
@@ -41,6 +41,7 @@ export class RabbitNode implements WatchedServer {
   readonly #endpoint: Endpoint;
   readonly #cluster: Cluster;
   readonly #canary: Canary;
+  #viewBefore: ClusterView | null = null;
   #failure: NoReport | null = null;
   #canaryProblem: string | null = null;
   #settingProblem: string | null = null;
@@ -51,9 +52,10 @@ export class RabbitNode implements WatchedServer {
   constructor(server: ServerId, cluster: Cluster) {
     this.#server = server;
     this.#cluster = cluster;
-    const { management_port: port, vhost } = cluster.settings;
+    const { management_port: port, vhost, path_prefix: prefix = '' } = cluster.settings;
     const address = (this.#endpoint = { ...splitAddress(server), resolver: cluster.resolver });
-    this.web = createWebClient({ ...cluster, address: { ...address, port }, maxBytes: 20e6 });
+    const web = createWebClient({ ...cluster, address: { ...address, port }, maxBytes: 20e6 });
+    this.web = { ...web, send: (path, ...rest) => web.send(prefix.replace(/\/+$/, '') + path, ...rest) };
     this.#canary = new Canary({ ...cluster, address, vhost });
   }
 
@@ -89,9 +91,9 @@ export class RabbitNode implements WatchedServer {
   }
 
   expectation(): Expectation {
-    const { servers, nodes, settings } = this.#cluster;
+    const { servers, nodes, settings, auth } = this.#cluster;
     const names = [...nodes.values()].flatMap(({ name }) => name ?? []);
-    return { servers: servers.length, names, queues: new RegExp(settings.queues) };
+    return { servers: servers.length, names, queues: new RegExp(settings.queues), user: auth?.user ?? 'USER' };
   }
 
   onConnectionLost(): void {}
@@ -110,7 +112,7 @@ export class RabbitNode implements WatchedServer {
     if (this.#failure?.kind === 'faulty')
       [this.view, this.#canaryProblem, this.#refreshAtMs] = [null, null, timers.nowMs() + 1000];
     if (found.kind !== 'view' || this.#failure !== null || this.#isClosed) return;
-    this.view = found;
+    [this.#viewBefore, this.view] = [this.view, found];
     if (address === splitAddress(this.#server).host) this.#settingProblem = await settingProblem(found);
     void this.#canary
       .send(Math.min(REFRESH_TIMEOUT_MS, 0.9 * settings.check_interval))
@@ -130,12 +132,11 @@ export class RabbitNode implements WatchedServer {
 
   #reportOf(view: ClusterView): ProbeResult {
     const { node, rabbitmq_version: version, cluster_name: cluster } = view.overview;
-    const own = view.nodes.find(({ name }) => name === node);
-    const isAlarmed = view.nodes.some(({ mem_alarm, disk_free_alarm }) => mem_alarm || disk_free_alarm);
+    const isAlarmed = view.nodes.some(({ name }) => hasAlarm(view, name, 'memory') || hasAlarm(view, name, 'disk'));
     const canary = `A canary message failed on ${node}: ${this.#canaryProblem}`;
     const late = `${node} does not report its cluster status: run rabbitmqctl cluster_status`;
     const concerns: Concern[] = [
-      ...concernsOf(view, this.expectation()),
+      ...concernsOf(view, this.expectation(), this.#viewBefore),
       ...(this.#canaryProblem === null
         ? []
         : [
@@ -147,7 +148,11 @@ export class RabbitNode implements WatchedServer {
       ...(this.#failure === null ? [] : [{ word: null, text: late }]),
       ...(this.#settingProblem === null ? [] : [{ word: null, text: this.#settingProblem }]),
     ];
-    const refusal = own?.mem_alarm === true ? 'memory-full' : own?.disk_free_alarm === true ? 'cannot-save' : null;
+    const refusal = hasAlarm(view, node, 'memory')
+      ? 'memory-full'
+      : hasAlarm(view, node, 'disk')
+        ? 'cannot-save'
+        : null;
     const details = { node, cluster, version, queue_leaders: leadersOn(view, node) };
     return { ...healthyReport(node, null), refusal, concerns, details };
   }

@@ -17,11 +17,17 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   elects: 'servers',
   isActiveActive: true,
   keys: RABBITMQ_KEYS,
-  sharedKeys: ['management_port', 'distribution_port', 'cluster_name', 'vhost', 'queues', 'check_interval'].map(
-    (key) => `rabbitmq.${key}`,
-  ),
+  sharedKeys: [
+    'management_port',
+    'path_prefix',
+    'distribution_port',
+    'cluster_name',
+    'vhost',
+    'queues',
+    'check_interval',
+  ].map((key) => `rabbitmq.${key}`),
   neededKeys: ['auth'],
-  sharedTexts: ['rabbitmq.cluster_name', 'rabbitmq.vhost', 'rabbitmq.queues'],
+  sharedTexts: ['rabbitmq.path_prefix', 'rabbitmq.cluster_name', 'rabbitmq.vhost', 'rabbitmq.queues'],
   minWorking: (_values, servers) => majorityOf(servers),
   otherPorts: ({ rabbitmq = rabbitmqDefaults() }) => ({
     tested: [EPMD_PORT, rabbitmq.distribution_port],

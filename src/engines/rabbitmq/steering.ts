@@ -2,7 +2,7 @@
 
 import type { ServerId } from '../../../sentinel/index.js';
 import type { Steering } from '../contract/engine.js';
-import { leadersOn, membersProblem, queuesNeeding } from './findings.js';
+import { blindSpot, leadersOn, membersProblem, queuesNeeding } from './findings.js';
 import type { ClusterView } from './management.js';
 import type { Cluster, RabbitNode } from './node.js';
 import { runTool } from './tools.js';
@@ -12,19 +12,26 @@ const TIMEOUT_MS = 45_000;
 export function steerRabbitmq(cluster: Cluster): Steering {
   const nameOf = (server: ServerId): string => cluster.nodes.get(server)?.name ?? '';
   const refreshAll = () => Promise.all([...cluster.nodes.values()].map((node) => node.refresh()));
+  const whyNeeded = (server: ServerId): string | null => {
+    const found = reporterOf(cluster);
+    if (typeof found === 'string') return found;
+    const node = cluster.nodes.get(server);
+    const own = node?.freshView ?? null;
+    if (node?.isOutOfService !== true && own === null) return 'its node does not report its status';
+    const { queues: pattern, user } = found.node.expectation();
+    const queues = queuesNeeding(found.view, pattern, nameOf(server), own?.health);
+    if (queues !== null) return `these queues would stop or lose messages: ${queues}`;
+    return blindSpot(found.view, user) ?? (own && blindSpot(own, user));
+  };
   return {
-    whyNeeded: (server) => {
-      const found = reporterOf(cluster);
-      if (typeof found === 'string') return found;
-      const own = cluster.nodes.get(server);
-      if (own?.isOutOfService !== true && (own?.freshView ?? null) === null)
-        return 'its node does not report its status';
-      const queues = queuesNeeding(found.view, found.node.expectation().queues, nameOf(server));
-      return queues === null ? null : `these queues would stop or lose messages: ${queues}`;
-    },
+    whyNeeded,
     // A drain moves clients as well as queue leaders.
     leads: (server) => cluster.nodes.get(server)?.isOutOfService !== true,
     drain: async (server) => {
+      // The last views may be as old as `check_interval`.
+      await refreshAll();
+      const blocker = whyNeeded(server);
+      if (blocker !== null) throw new Error(blocker);
       const leaders = leadersOn(requireReporter(cluster).view, nameOf(server));
       if (cluster.nodes.get(server)?.isOutOfService === true) return `${server} is not serving clients.`;
       await upgrade(cluster, 'drain', nameOf(server));

@@ -93,3 +93,11 @@ export function url(...schemes: readonly string[]): Kind<string> {
     },
   };
 }
+
+export const urlPath: Kind<string> = {
+  form: 'a URL path',
+  read: (input) =>
+    typeof input === 'string' && /^\/[!-~]{0,1000}$/.test(input)
+      ? { value: input }
+      : { problem: 'is not a URL path', hint: 'a path without spaces that starts with /, such as /health' },
+};

@@ -10,6 +10,10 @@ export class MongoStandIn {
   /** A test may change these. */
   readonly states = ['PRIMARY', 'SECONDARY', 'SECONDARY'];
   readonly lagSeconds = [0, 0, 0];
+  /** The command that a member rejects, and with which error. */
+  readonly rejections = new Map<number, { readonly command: string; readonly codeName: string }>();
+  /** The member whose heartbeats fail, and their target. */
+  cut: readonly [from: number, to: number] | null = null;
   readonly #hosts: readonly string[];
   readonly #servers = new Map<number, { server: Server; sockets: Set<Socket> }>();
   readonly #frozen = new Set<number>();
@@ -92,6 +96,8 @@ export class MongoStandIn {
         minWireVersion: 0,
         maxWireVersion: 21,
       };
+    const { command: rejected, codeName } = this.rejections.get(place + 1) ?? {};
+    if (name === rejected) return { ok: 0, code: 1, codeName, errmsg: `${name} has failed` };
     if (name === 'replSetGetStatus') return { set: 'rs0', term: this.#term, members: this.#members(place) };
     if (name === 'replSetGetConfig') return { config: this.#config };
     if (name === 'find')
@@ -111,7 +117,9 @@ export class MongoStandIn {
   #members(own: number): readonly Document[] {
     return this.#hosts.map((host, place) => ({
       name: `${host}:27017`,
-      stateStr: this.states[place],
+      ...(this.states[place] === DOWN || this.cut?.join() === [own + 1, place + 1].join()
+        ? { stateStr: DOWN, health: 0 }
+        : { stateStr: this.states[place], health: 1 }),
       optimeDate: new Date(1e12 - 1000 * (this.lagSeconds[place] ?? 0)),
       configVersion: this.#config['version'],
       ...(place === own ? { self: true } : {}),

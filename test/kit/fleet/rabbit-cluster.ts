@@ -11,9 +11,11 @@ export const RABBIT_LOGIN = { user: 'quorate', password: 'the secret of the flee
 export class RabbitCluster {
   readonly nodes = new Map<number, ProcessHandle>();
   readonly #fleet: Fleet;
+  readonly #pathPrefix: string;
 
-  constructor(fleet: Fleet) {
+  constructor(fleet: Fleet, pathPrefix = '') {
     this.#fleet = fleet;
+    this.#pathPrefix = pathPrefix;
   }
 
   async start(): Promise<void> {
@@ -23,6 +25,7 @@ export class RabbitCluster {
         'cluster_partition_handling = pause_minority',
         'cluster_name = exchange',
         'net_ticktime = 8',
+        ...(this.#pathPrefix === '' ? [] : [`management.path_prefix = ${this.#pathPrefix}`]),
         'collect_statistics_interval = 1000',
         `default_user = ${RABBIT_LOGIN.user}`,
         `default_pass = ${RABBIT_LOGIN.password}`,
@@ -58,7 +61,7 @@ export class RabbitCluster {
   async api(n: number, method: string, path: string, body?: object): Promise<string> {
     const login = ['-u', `${RABBIT_LOGIN.user}:${RABBIT_LOGIN.password}`];
     const data = body === undefined ? [] : ['-H', 'content-type: application/json', '-d', JSON.stringify(body)];
-    const url = `http://${this.#fleet.address(n)}:15672/api/${path}`;
+    const url = `http://${this.#fleet.address(n)}:15672${this.#pathPrefix}/api/${path}`;
     return await this.#fleet.curl(n, '-m20', '-X', method, ...login, ...data, url);
   }
 

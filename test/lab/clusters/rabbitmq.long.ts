@@ -2,12 +2,13 @@ import { expect } from 'chai';
 import { explainFailures, Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
 import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
+import { readText } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 
 const GROUP = 'broker';
-const SETTINGS = { check_interval: '2s', cluster_name: 'exchange' };
+const SETTINGS = { check_interval: '2s', cluster_name: 'exchange', path_prefix: '/mq' };
 const TIMEOUT_MS = 90_000;
 
 describe('a real cluster of RabbitMQ', () => {
@@ -15,7 +16,7 @@ describe('a real cluster of RabbitMQ', () => {
   let rabbit: RabbitCluster;
   let broker: GroupKeys;
   before(async () => {
-    rabbit = new RabbitCluster((fleet = new Fleet('namespaces')));
+    rabbit = new RabbitCluster((fleet = new Fleet('namespaces')), SETTINGS.path_prefix);
     await rabbit.start();
     await rabbit.declare(1, 'orders', 'quorum');
     await startWebMembers(fleet, 80);
@@ -45,6 +46,7 @@ describe('a real cluster of RabbitMQ', () => {
       GROUP,
       /^no-writes[^]*\.5 active - - blocked.*\n\.6 active - - memory alarm[^]*publishers are blocked on all nodes/,
     );
+    expect(await fleet.table(1, GROUP)).to.not.include('health checks');
     await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0.4');
   });
 
@@ -61,6 +63,7 @@ describe('a real cluster of RabbitMQ', () => {
     await fleet.shows(3, GROUP, /mirrors that are not synchronised: alone/);
     const refused = await fleet.ts(1, 'drain', fleet.address(3));
     expect(refused.said).to.include('these queues would stop or lose messages: alone');
+    expect(await fleet.table(3, GROUP)).to.not.include('health checks');
     await rabbit.api(3, 'DELETE', 'queues/%2F/alone');
   });
 
@@ -108,6 +111,7 @@ describe('a real cluster of RabbitMQ', () => {
       TIMEOUT_MS,
     );
     expect((await fleet.ts(1, 'drain', fleet.address(1))).said).to.include('NOT safe to restart');
+    expect(await fleet.table(1, GROUP)).to.not.include('health checks');
     await rabbit.nodes.get(2)?.restart();
   });
 
@@ -132,13 +136,18 @@ describe('a real cluster of RabbitMQ', () => {
     await fleet.shows(3, GROUP, /^ok[^]*Members working: 3\/3/, TIMEOUT_MS);
   });
 
+  /** Runs commands of the guide, or advice from a message, on a node's host. */
+  async function follow(n: number, commands: string): Promise<void> {
+    const shell = [...rabbit.environment(n), 'PATH=/usr/lib/rabbitmq/bin:/usr/bin', 'sh', '-ec', commands];
+    const { code, said } = await fleet.exec(n, shell);
+    expect(code, said).to.equal(0);
+  }
+
   it('can be watched with only the permissions in the guide', async () => {
+    await rabbit.api(1, 'PUT', 'vhosts/old%20shop');
     await rabbit.api(1, 'PUT', 'users/watcher', { password: 'few rights', tags: 'monitoring' });
-    await rabbit.api(1, 'PUT', 'permissions/%2F/watcher', {
-      configure: '^quorate\\.canary\\.',
-      write: '^amq\\.default$',
-      read: '^quorate\\.canary\\.',
-    });
+    const grants = readText('docs/guides/rabbitmq.md').match(/^rabbitmqctl .*set_permissions .*$/gm) ?? [];
+    await follow(1, grants.join('\n').replaceAll(' quorate ', ' watcher '));
     await fleet.startMonitors([{ ...broker, auth: { user: 'watcher', password: 'few rights' } }]);
     await fleet.settle(GROUP);
     await pause(systemTimers, 5000);
@@ -146,12 +155,41 @@ describe('a real cluster of RabbitMQ', () => {
     expect((await fleet.ts(1, 'rebalance', '--group', GROUP)).said).to.include('needs the administrator tag');
   });
 
+  it('warns of a hidden virtual host, and drains no node until its queues can be seen', async () => {
+    await rabbit.api(1, 'PUT', 'vhosts/shop');
+    await rabbit.api(3, 'PUT', 'queues/shop/orders', { durable: true });
+    const refused = await fleet.ts(1, 'drain', fleet.address(3));
+    expect(refused.said).to.include('these virtual hosts cannot be checked: shop').and.not.include('is safe');
+    await fleet.ts(1, 'undrain', fleet.address(3));
+    await fleet.shows(1, GROUP, /^degraded[^]*cannot be checked: shop/);
+    await fleet.alerts(['QuorateProblem']);
+    await follow(1, /rabbitmqctl set_permissions .*''/.exec(refused.said)?.[0] ?? 'false');
+    await fleet.shows(3, GROUP, /stop if one more node fails: shop\/orders/);
+    expect((await fleet.ts(1, 'drain', fleet.address(3))).said).to.include('would stop or lose messages: shop/orders');
+    await rabbit.api(3, 'DELETE', 'queues/shop/orders');
+  });
+
+  it("reports a virtual host that is down on one node, although the canary's works", async () => {
+    const kill = `{ok, S} = rabbit_vhost_sup_sup:get_vhost_sup(<<"shop">>),
+      exit(element(2, lists:keyfind(msg_store_persistent, 1, supervisor:which_children(S))), broken)`;
+    await rabbit.ctl(
+      2,
+      'eval',
+      `[begin catch (fun() -> ${kill} end)(), timer:sleep(700) end || _ <- lists:seq(1, 8)].`,
+    );
+    await fleet.shows(1, GROUP, /^degraded[^]*\.6 active - - vhost down[^]*these virtual hosts: shop/);
+    const { notes } = await fleet.group(1, GROUP);
+    await follow(2, /rabbitmqctl restart_vhost -p \w+/.exec(notes.map(({ text }) => text).join())?.[0] ?? 'false');
+    await fleet.settle(GROUP, TIMEOUT_MS);
+  });
+
   it('reports another name, other members, a wrong password, a wrong port and a failing canary', async () => {
     const cases = [
-      [{ rabbitmq: { cluster_name: 'orders' } }, /other cluster[^]*is named exchange, not orders/],
+      [{ rabbitmq: { ...SETTINGS, cluster_name: 'orders' } }, /other cluster[^]*is named exchange, not orders/],
       [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*do not match the 2 servers/],
       [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
       [{ rabbitmq: { management_port: 80 } }, /other engine/],
+      [{ rabbitmq: {} }, /other engine[^]*rabbitmq\.path_prefix/],
     ] as const;
     for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
     for (const [keys, shown] of cases) {
@@ -159,7 +197,7 @@ describe('a real cluster of RabbitMQ', () => {
       await fleet.shows(1, GROUP, shown);
       expect((await fleet.ts(1, 'rebalance')).said).to.include('E_ENGINE_OPERATION');
     }
-    await fleet.startAlone([{ ...broker, rabbitmq: { vhost: 'missing' } }]);
+    await fleet.startAlone([{ ...broker, rabbitmq: { ...SETTINGS, vhost: 'missing' } }]);
     await fleet.shows(1, GROUP, /canary fails[^]*A canary message failed on/);
   });
 });

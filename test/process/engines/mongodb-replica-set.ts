@@ -51,6 +51,7 @@ export function describeReplicaSet<Set extends MongoSet>(
         expect(said).to.match(line);
       const pings = await Promise.all([primary, secondary()].map((n) => fleet.get(n, '/v2/ping/net/1/se/')));
       expect(pings).to.deep.equal(['ok 200', 'standby 503']);
+      await fleet.alerts([]);
       // The oplog is read concurrently with the first probe, so only a later report has its window.
       await waitFor(
         'the oplog window',

@@ -5,6 +5,7 @@ import { MongoMember, type ReplicaSet } from '../../../src/engines/mongodb/membe
 import { steerMongodb } from '../../../src/engines/mongodb/steering.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { startStandIn } from '../../kit/fleet/mongo-set.js';
+import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, describeReplicaSet } from './mongodb-replica-set.js';
 
 // A real replica set cannot be brought into the states of these tests.
@@ -15,6 +16,24 @@ describeReplicaSet('stand-in', startStandIn, (state) => {
     states[secondary - 1] = 'STARTUP2';
     await fleet.shows(1, GROUP, /^degraded[^]*replica \S+ - startup2[^]*working: 2\/3[^]*a restart would discard/);
     states[secondary - 1] = 'SECONDARY';
+  });
+
+  it('takes neither a failed query nor a missing privilege for a member that can be spared', async () => {
+    const { fleet, set, primary, secondary } = state();
+    const drain = async (n: number) => (await fleet.ts(1, 'drain', fleet.address(n), '--dry-run')).said;
+    set.rejections.set(secondary, { command: 'currentOp', codeName: 'InternalError' });
+    await fleet.shows(primary, GROUP, /^degraded[^]*unchecked[^]*accepts writes: currentOp has failed/);
+    await waitFor('a refusal', async () => (await drain(primary)).includes('1 voting members with data would be left'));
+    set.rejections.set(secondary, { command: 'replSetGetStatus', codeName: 'Unauthorized' });
+    await waitFor('a refusal', async () => (await drain(secondary)).includes('cannot be queried'));
+    set.rejections.clear();
+  });
+
+  it('reports heartbeats that fail between two members', async () => {
+    const { fleet, set, secondary } = state();
+    set.cut = [secondary, (secondary % 3) + 1];
+    await fleet.shows(1, GROUP, /^degraded[^]*The heartbeats from \S+ to \S+ fail/);
+    set.cut = null;
   });
 
   it("counts a member that has left or returned at once, although the primary's report is recent", async () => {

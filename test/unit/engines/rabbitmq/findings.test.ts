@@ -1,9 +1,10 @@
 import { expect } from 'chai';
-import { concernsOf, queuesNeeding, removalProblem } from '../../../../src/engines/rabbitmq/findings.js';
+import { blindSpot, concernsOf, queuesNeeding, removalProblem } from '../../../../src/engines/rabbitmq/findings.js';
 import { hasStarted, type ClusterView, type Queue } from '../../../../src/engines/rabbitmq/management.js';
 
 const NAMES = ['a', 'b', 'c'];
-const EXPECTED = { servers: 3, names: NAMES, queues: /^orders/ };
+const EXPECTED = { servers: 3, names: NAMES, queues: /^orders/, user: 'quorate' };
+const HEALTHY = { downVhosts: [], alarms: [], criticalQueues: [], unanswered: [] };
 const QUORUM = { type: 'quorum', members: NAMES, online: NAMES };
 
 function viewWith(queue: Partial<Queue>, own: Partial<ClusterView['nodes'][number]> = {}): ClusterView {
@@ -23,6 +24,8 @@ function viewWith(queue: Partial<Queue>, own: Partial<ClusterView['nodes'][numbe
     overview: { node: 'a', cluster_name: 'exchange', rabbitmq_version: '3.10.8' },
     nodes: NAMES.map((name) => ({ ...node, name, ...(name === 'a' ? own : {}) })),
     queues: [{ ...plain, ...copies, ...queue }],
+    hiddenVhosts: [],
+    health: HEALTHY,
   };
 }
 
@@ -56,6 +59,33 @@ describe('the findings for a RabbitMQ cluster', () => {
     expect(removalProblem(viewWith({}, { running: false }), 'a')).to.include('would stop or lose messages');
     expect(removalProblem(viewWith({ ...QUORUM, type: 'stream' }), 'a')).to.include('delete_replica');
     expect(removalProblem(viewWith(QUORUM, { running: false }), 'b')).to.include('no majority');
+  });
+
+  for (const [what, view, found] of [
+    ['a hidden virtual host', { ...viewWith(QUORUM), hiddenVhosts: ["a'b"] }, `-p 'a'\\''b' quorate '' '' ''`],
+    [
+      'a health check without an answer',
+      { ...viewWith(QUORUM), health: { ...HEALTHY, unanswered: ['alarms'] } },
+      'alarms',
+    ],
+    ['a queue whose replicas are unknown', viewWith({ type: 'quorum' }), 'replicas of these queues: orders'],
+  ] as const) {
+    it(`do not take ${what} for a healthy cluster`, () => {
+      expect(blindSpot(view, 'quorate')).to.include(found);
+      expect(concernsOf(view, EXPECTED)[0]?.text).to.include(found);
+    });
+  }
+
+  it('give a new queue time to get its statistics', () => {
+    expect(concernsOf(viewWith({ type: 'quorum' }), EXPECTED, viewWith({ name: 'older' }))).to.deep.equal([]);
+  });
+
+  it("believe a node's own health checks, even if the statistics show nothing", () => {
+    const criticalQueues = ['orders', 'scratch'].map((name) => ({ name, vhost: 'shop' }));
+    const health = { ...HEALTHY, criticalQueues, alarms: [{ node: 'a', resource: 'disk' }], downVhosts: ['shop'] };
+    const view = { ...viewWith(QUORUM), health };
+    expect(concernsOf(view, EXPECTED).map(({ word }) => word)).to.deep.equal(['disk alarm', 'vhost down']);
+    expect(queuesNeeding(view, EXPECTED.queues, 'a', health)).to.equal('shop/orders');
   });
 
   it('name the nodes from which a node is partitioned', () => {
