@@ -191,7 +191,7 @@ async function groupFindings(
       ? []
       : { text: `the certificate ${what} ${expiry}`, hint, is_blocking: endUnixMs < nowUnixMs };
   });
-  return [...expiring, ...volatile.flat()];
+  return [...volatile.flat(), ...expiring];
 }
 
 const RENEW_FILE = 'replace the file, and restart quorated on one host at a time';
