@@ -190,6 +190,7 @@ groups:
       #claim: [/etc/quorate/claim-address]
       #release: [/etc/quorate/release-address]
       #verify: [/etc/quorate/verify-address]
+      #assign: true
     #keepalived:
       #virtual_router_id: 51           # unique on the network
       #track_file: /run/quorate/telemetry.hold   # default: /run/quorate/GROUP.hold

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { serverId } from '../../sentinel/index.js';
 import { engineOf } from '../engines/registry.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import type { MonitorConfig } from './config.js';
+import { assignsAddresses, type MonitorConfig } from './config.js';
 import { isOwnAddress, ownInterfaces, type Interfaces } from '../platform/endpoint/own-address.js';
 import { listenerOf } from '../platform/endpoint/resolver.js';
 import { allowlistFile } from '../platform/processes/launcher.js';
@@ -14,18 +14,17 @@ import { allowlistFile } from '../platform/processes/launcher.js';
 export function allowlistOf(config: MonitorConfig, interfaces: Interfaces | null): string {
   const { address, groups } = config;
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
-  const lines = groups.flatMap(
-    ({ engine, servers, isWatched, addressMode, virtualAddresses, readerAddresses = [], watchdogDevice }) => {
-      const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
-      const moved = local.length > 0 && addressMode === 'quorate' ? [...virtualAddresses, ...readerAddresses] : [];
-      const fenced = 'guardsOnlyAddress' in engineOf(engine) ? [] : local;
-      return [
-        ...fenced.map((server) => `server ${listenerOf(server, config)}`),
-        ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
-        ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
-      ];
-    },
-  );
+  const lines = groups.flatMap((group) => {
+    const { engine, servers, isWatched, virtualAddresses, readerAddresses = [], watchdogDevice } = group;
+    const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
+    const moved = local.length > 0 && assignsAddresses(group) ? [...virtualAddresses, ...readerAddresses] : [];
+    const fenced = 'guardsOnlyAddress' in engineOf(engine) ? [] : local;
+    return [
+      ...fenced.map((server) => `server ${listenerOf(server, config)}`),
+      ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
+      ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
+    ];
+  });
   return lines.map((line) => `${line}\n`).join('');
 }
 

@@ -115,6 +115,13 @@ export interface AddressHooks {
   readonly release: readonly string[];
   /** Succeeds if this host has the address. */
   readonly verify: readonly string[];
+  /** Whether Quorate also adds the address to the interface. */
+  readonly assign: boolean;
+}
+
+/** Whether the monitor itself puts the group's virtual addresses on their interfaces. */
+export function assignsAddresses({ addressMode, addressHooks }: GroupConfig): boolean {
+  return addressMode === 'quorate' || (addressMode === 'hooks' && addressHooks?.assign === true);
 }
 
 /** Host-wide settings in keepalived.conf. */

@@ -200,7 +200,7 @@ export const SUITES: readonly Suite[] = [
     ...WITH_HOSTS,
     work: long(
       'online',
-      'test/install/{closed.long,guard.long,install.long,life-cycle.test,migrate-from-sentinel.long,setup-undone.long,two-masters.long}.ts',
+      'test/install/{check-sandbox.long,closed.long,guard.long,install.long,life-cycle.test,migrate-from-sentinel.long,setup-undone.long,two-masters.long}.ts',
     ),
   },
   {

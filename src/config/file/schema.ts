@@ -280,9 +280,14 @@ const virtualAddress = (holder: string) =>
   });
 
 const addressHooks = z.strictObject({
-  claim: requiredList(text('an argument'), 'Command that assigns the address to this host.'),
-  release: requiredList(text('an argument'), 'Command that removes the address from this host.'),
-  verify: requiredList(text('an argument'), 'Command that succeeds if this host has the address.'),
+  claim: requiredList(text('an argument'), 'Command that makes the network route the address to this host.'),
+  release: requiredList(text('an argument'), 'Command that withdraws that route.'),
+  verify: requiredList(text('an argument'), 'Command that succeeds if the address is routed to this host.'),
+  assign: withDefault(
+    flag,
+    true,
+    'Whether Quorate also adds the address to its interface, which a hook has no privileges to do. Set it to false if the network translates the address, or if all hosts always have it.',
+  ),
 });
 
 const powerFence = z.strictObject({

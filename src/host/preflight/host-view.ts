@@ -7,6 +7,7 @@ import type { Advice } from '../../engines/contract/engine.js';
 import type { Resolving } from '../../platform/endpoint/resolver.js';
 import type { ProgramAnswer } from '../../platform/processes/coprocess.js';
 import type { ProgramName } from '../../platform/processes/launcher.js';
+import type { Sandbox } from './sandbox.js';
 import { readFile, readlink } from 'node:fs/promises';
 
 export interface HostView extends Resolving {
@@ -29,6 +30,8 @@ export interface HostView extends Resolving {
   capabilities(): Promise<Capabilities>;
   /** Why a program, given by path or by name, cannot be run; null when it can. */
   whyNotRun(program: string): string | null;
+  /** Absent in the monitor, which is in that sandbox itself. */
+  readonly sandbox?: () => Promise<Sandbox | null>;
   isDirectory(path: string): boolean;
   /** The path of keepalived; null if it is not installed. */
   keepalived(): string | null;

@@ -2,10 +2,11 @@
 
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { addressesOf } from '../../platform/endpoint/resolver.js';
-import type { GroupConfig, MonitorConfig, VirtualAddress } from '../../config/config.js';
+import { assignsAddresses, type GroupConfig, type MonitorConfig, type VirtualAddress } from '../../config/config.js';
 import type { Issue } from '../../config/file/problem.js';
 import type { Path } from '../../config/file/path.js';
 import { missingIn, mayKill, type HostView, type Capability, type InterfaceView } from './host-view.js';
+import { monitorProgramFindings } from './programs.js';
 import { dirname } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { Binding } from '../virtual-address/netlink/address-message.js';
@@ -23,18 +24,20 @@ export function localGroups({ config, host }: Preflight): readonly LocalGroup[] 
 export async function findingsOf(preflight: Preflight): Promise<readonly Finding[]> {
   const here = localGroups(preflight);
   const local = here.filter(({ group }) => group.virtualAddresses.length > 0);
-  // Addresses that hooks move depend on the network's API, not on the interfaces here.
   const views = await inspectInterfaces(
     preflight,
-    local.filter(({ group }) => group.addressMode !== 'hooks'),
+    local.filter(({ group }) => usesInterfaces(group)),
   );
   const findings = dynamicAddressFinding(preflight.config, views);
   for (const each of here) {
-    findings.push(...(await serverFindings(preflight, each)), ...failoverProgramFindings(preflight.host, each));
-    if (!local.includes(each)) continue;
-    const found = await programFindings(preflight, each);
-    const isOurs = each.group.addressMode !== 'hooks';
-    findings.push(...found, ...(isOurs ? virtualAddressFindings(preflight, views, each) : []));
+    const [ofServers, ofPrograms] = await Promise.all([
+      serverFindings(preflight, each),
+      monitorProgramFindings(preflight.host, each.group),
+    ]);
+    const placed = ofPrograms.map((finding) => ({ ...finding, path: [...each.path, ...finding.path] }));
+    findings.push(...ofServers, ...placed, ...agentProgramFindings(preflight.host, each));
+    if (!local.includes(each) || !usesInterfaces(each.group)) continue;
+    findings.push(...(await moverFindings(preflight, each)), ...virtualAddressFindings(preflight, views, each));
   }
   return findings;
 }
@@ -48,15 +51,14 @@ function dynamicAddressFinding(config: MonitorConfig, views: InterfaceViews): Fi
   return [{ path: ['monitor', 'address'], problem, hint, isBlocking: false }];
 }
 
-async function programFindings(preflight: Preflight, local: LocalGroup): Promise<readonly Finding[]> {
-  switch (local.group.addressMode) {
-    case 'hooks':
-      return hooksFindings(preflight.host, local);
-    case 'keepalived':
-      return keepalivedFindings(preflight.host, local);
-    case 'quorate':
-      return privilegeFindings(preflight, local);
-  }
+function usesInterfaces(group: GroupConfig): boolean {
+  return group.addressMode === 'keepalived' || assignsAddresses(group);
+}
+
+async function moverFindings(preflight: Preflight, local: LocalGroup): Promise<readonly Finding[]> {
+  return assignsAddresses(local.group)
+    ? privilegeFindings(preflight, local)
+    : keepalivedFindings(preflight.host, local);
 }
 
 function hasServer({ servers }: GroupConfig, address: string): boolean {
@@ -82,32 +84,13 @@ export interface LocalGroup {
   readonly path: Path;
 }
 
-const HOOKS = ['claim', 'release', 'verify'] as const;
-
-/** A hook that cannot be run would otherwise go unnoticed until a failover. */
-function hooksFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
-  return HOOKS.flatMap((hook): readonly Finding[] => {
-    const program = group.addressHooks?.[hook][0];
-    const why = program === undefined ? null : host.whyNotRun(program);
-    if (why === null) return [];
-    const hint = 'use the absolute path of a program that the monitor can execute';
-    return [{ path: [...path, 'address_hooks', hook, 0], problem: why, hint, isBlocking: true }];
-  });
-}
-
 /** These are only warnings, because the agent's privileges may differ from the current user's. */
-function failoverProgramFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
-  const commands = [
-    ...['command', 'check'].flatMap((key) =>
-      Object.entries(group.engineKeys[key] ?? {}).map(([name, args]) => [key, name, args] as const),
-    ),
-    ...Object.entries(group.powerFence ?? {}).map(([name, args]) => ['power_fence', name, args] as const),
-  ];
-  return commands.flatMap(([key, name, args]): readonly Finding[] => {
+function agentProgramFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {
+  return Object.entries(group.engineKeys['command'] ?? {}).flatMap(([name, args]): readonly Finding[] => {
     const program: unknown = Array.isArray(args) ? args[0] : undefined;
     const problem = typeof program === 'string' ? host.whyNotRun(program) : null;
     const hint = 'failovers need this program: use its absolute path';
-    return problem === null ? [] : [{ path: [...path, key, name, 0], problem, hint, isBlocking: false }];
+    return problem === null ? [] : [{ path: [...path, 'command', name, 0], problem, hint, isBlocking: false }];
   });
 }
 
@@ -238,6 +221,8 @@ function virtualAddressFindings(
     const here: AddressCheck = { wanted, view, path: [...at, 'address'] };
     // keepalived adds addresses without a lifetime, too.
     const permanent = group.addressMode === 'keepalived' ? [] : permanentFinding(here);
+    // A routed address may be in any subnet, and the network may respond for it.
+    if (group.addressMode === 'hooks') return permanent;
     return [...outsideFinding(here), ...permanent, ...conflictFinding(here, hostsOf({ config, host }, group))];
   });
 }

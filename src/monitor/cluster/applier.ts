@@ -15,7 +15,7 @@ import {
 } from '../../config/cluster/effective.js';
 import { withMembers, type Members } from '../../config/cluster/proposal.js';
 import { groupKey, type Content, type Revision } from '../../config/cluster/revision.js';
-import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../../config/config.js';
+import { assignsAddresses, type GroupConfig, type MonitorConfig, type ReceiverConfig } from '../../config/config.js';
 import { valueAt } from '../../config/file/path.js';
 import type { HostFile } from '../../config/load.js';
 import { readResourceLimits, resourcesFor, shortages } from '../../host/resources.js';
@@ -238,10 +238,7 @@ export class Applier {
   /** The interfaces that this host would need for virtual addresses, and does not have. */
   #missingInterfaces({ groups, address }: MonitorConfig): readonly string[] {
     return groups
-      .filter(
-        ({ addressMode, servers }) =>
-          addressMode === 'quorate' && servers.some((each) => splitAddress(each).host === address),
-      )
+      .filter((group) => assignsAddresses(group) && group.servers.some((each) => splitAddress(each).host === address))
       .flatMap(({ virtualAddresses, readerAddresses = [] }) => [...virtualAddresses, ...readerAddresses])
       .filter(({ interfaceName }) => !this.#options.hasInterface(interfaceName))
       .map(

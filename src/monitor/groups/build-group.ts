@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { isLoopback, splitAddress } from '../../platform/endpoint/host-port.js';
 import { listenerOf, type Resolver } from '../../platform/endpoint/resolver.js';
 import { HooksMover } from '../../host/virtual-address/hooks-mover.js';
+import { routedMover } from '../../host/virtual-address/routed-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../../host/virtual-address/mover.js';
 import { QuorateMover, type QuorateMoverOptions } from '../../host/virtual-address/own/quorate-mover.js';
 import { createRunCommand } from '../../platform/processes/run-command.js';
@@ -360,20 +361,23 @@ async function moverOf(options: WithConfig, group: GroupConfig): Promise<Virtual
   const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks } = group;
   if (addresses.length === 0) return null;
   const onFinding = (finding: VirtualAddressFinding): void => onVirtualAddress(name, finding);
+  const openOwn = () =>
+    ownMover(options, group, { addresses, onFinding, onWarning: (text) => onVirtualAddressWarning(name, text) });
   if (addressMode === 'hooks' && hooks !== null) {
-    return new HooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
+    const route = new HooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
+    return hooks.assign ? routedMover(openOwn(), route) : route;
   }
   if (addressMode === 'keepalived') {
     // Imported on demand: most monitors do not use keepalived.
     const { keepalivedMoverOf } = await import('../../host/virtual-address/keepalived/build-keepalived-mover.js');
     return keepalivedMoverOf(options, group);
   }
-  return ownMover(options, group, { addresses, onFinding, onWarning: (text) => onVirtualAddressWarning(name, text) });
+  return openOwn();
 }
 
 function ownMover(
   { resolver, timers, log }: BuildGroupOptions,
-  { servers, voters, virtualAddressConflict }: GroupConfig,
+  { servers, voters, virtualAddressConflict, addressMode }: GroupConfig,
   given: Pick<QuorateMoverOptions, 'addresses' | 'onFinding' | 'onWarning'>,
 ): VirtualAddressMover {
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
@@ -382,6 +386,7 @@ function ownMover(
     resolver,
     hosts,
     overridesConflicts: virtualAddressConflict === 'override',
+    isRouted: addressMode === 'hooks',
     timers,
     log,
   });

@@ -94,7 +94,8 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     lab.signalServer(old, 'SIGKILL');
     const next = await successor();
     await noteOf(next, 'claim is refused: over the quota');
-    expect(watch.holders()).to.deep.equal([]);
+    expect(cloud.owner()).to.not.equal(next);
+    expect((await addressesOf(lab.host(next))).addresses[0]).to.include({ is_assigned: false });
     cloud.repair();
     await expectAt(next);
     await lab.repair();

@@ -40,7 +40,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
         backup: { interval: '1h' },
         virtual_addresses: [{ address: '10.0.0.100/32', interface: 'eth0' }],
         address_mode: 'hooks',
-        address_hooks: { claim: isPlugged, release: ['/bin/true'], verify: isPlugged },
+        address_hooks: { claim: isPlugged, release: ['/bin/true'], verify: isPlugged, assign: false },
       },
     });
     const config = parse(readFileSync(file, 'utf8'));

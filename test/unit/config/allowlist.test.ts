@@ -15,6 +15,12 @@ const GROUPS = `
     servers: [10.0.0.5:6381]
     virtual_addresses: [{ address: 10.0.0.101/32, interface: eth0 }]
     address_mode: hooks
+    address_hooks: { claim: [/a], release: [/b], verify: [/c], assign: false }
+  - name: routed
+    engine: service
+    servers: [10.0.0.44:80]
+    virtual_addresses: [{ address: 192.0.2.1/32, interface: eth0 }]
+    address_mode: hooks
     address_hooks: { claim: [/a], release: [/b], verify: [/c] }
 `;
 
@@ -23,6 +29,10 @@ describe('the servers and addresses that privileged helpers may act on', () => {
   const interfaces = { eth1: [{ ...entry, family: 'IPv6' as const, address: 'fd00::5' }] };
   const allowedOn = (own: string) =>
     allowlistOf(loadText(`monitor: { address: ${own} }\ngroups:${GROUPS}`), interfaces);
+
+  it('include an address that hooks only route', () => {
+    expect(allowedOn('10.0.0.44')).to.include('address eth0 192.0.2.1/32\n');
+  });
 
   it('are those of the configuration on this host', () => {
     expect(allowedOn('10.0.0.5')).to.equal(`server 10.0.0.5:6379

@@ -126,10 +126,14 @@ async function systemHost(io: Io, resolver: Resolver) {
   const { createSystemHost } = await import('../../../host/preflight/system-host.js');
   const { findKeepalived } = await import('../../../host/virtual-address/keepalived/keepalived-process.js');
   const { systemTimers } = await import('../../../platform/timers.js');
-  return createSystemHost({
+  const { openSandbox } = await import('../../../host/preflight/sandbox.js');
+  const timers = io.timers ?? systemTimers;
+  const host = createSystemHost({
     resolver,
-    timers: io.timers ?? systemTimers,
+    timers,
     searchPath: io.env['PATH'],
     findKeepalived: () => (io.keepalived === undefined ? findKeepalived() : io.keepalived),
   });
+  let opening: ReturnType<typeof openSandbox> | undefined;
+  return { ...host, sandbox: () => (opening ??= openSandbox(timers)) };
 }

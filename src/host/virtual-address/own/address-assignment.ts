@@ -157,14 +157,14 @@ export class AddressAssignment {
     if (!list.isDone) return list.reason;
     const permanent = list.value.filter((each) => each.address === this.wanted.address && each.validSeconds === null);
     if (permanent.length > 0) await this.#fixPermanent(permanent, timeoutMs);
-    return problemOf(this.wanted, link, list.value);
+    return problemOf(this.#options, list.value);
   }
 
   async report(timeoutMs: number): Promise<VirtualAddressReport> {
     const { link, timers } = this.#options;
     const list = await link.kernel.list(timeoutMs);
     const all = list.isDone ? list.value : [];
-    const problem = list.isDone ? problemOf(this.wanted, link, all) : list.reason;
+    const problem = list.isDone ? problemOf(this.#options, all) : list.reason;
     const here = all.find(({ address }) => address === this.wanted.address) ?? null;
     const other = here === null ? await this.#detector.findHolder(timeoutMs) : null;
     const state = link.readState();

@@ -3,6 +3,7 @@
 import type { KernelAddress } from '../netlink/address-message.js';
 import { isInSubnet } from '../../../platform/endpoint/ip-bytes.js';
 import { interfaceProblemOf } from '../../../platform/endpoint/link-state.js';
+import type { AssignmentOptions } from './assignment-options.js';
 import type { NetworkLink } from './network-interface.js';
 import type { VirtualAddress } from '../../../config/config.js';
 
@@ -16,10 +17,10 @@ export function linkProblemOf(link: NetworkLink): string | null {
 }
 
 /** Runs all checks, and returns the first problem. `all` lists the host's addresses. */
-export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readonly KernelAddress[]): string | null {
+export function problemOf({ wanted, link, isRouted }: AssignmentOptions, all: readonly KernelAddress[]): string | null {
   const state = link.readState();
   const obstacle = interfaceProblemOf(wanted, state) ?? linkProblemOf(link);
-  if (obstacle !== null) return obstacle;
+  if (obstacle !== null || isRouted === true) return obstacle;
   const own = all.filter((each) => each.interfaceIndex === state?.index);
   const networks = mismatchedSubnets(wanted, own);
   if (networks === null) return null;

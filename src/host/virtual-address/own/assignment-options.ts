@@ -14,6 +14,8 @@ export interface AssignmentOptions extends Resolving {
   readonly hosts: readonly string[];
   /** Whether to take the address from machines outside the group too. */
   readonly overridesConflicts: boolean;
+  /** The network routes the address here, so it may be in any subnet, and a gateway may respond for it. */
+  readonly isRouted?: boolean;
   readonly onFinding: (finding: VirtualAddressFinding) => void;
   /** Called when the interface becomes unusable, or recovers. */
   readonly onUsabilityChange: () => void;

@@ -42,7 +42,8 @@ export class ConflictDetector {
 
   constructor(options: ConflictDetectorOptions) {
     this.#options = options;
-    this.#stopListening = options.link.listen((frame) => this.#onFrame(frame));
+    this.#stopListening =
+      options.isRouted === true ? () => undefined : options.link.listen((frame) => this.#onFrame(frame));
   }
 
   probe(): void {

@@ -15,6 +15,8 @@ export interface QuorateMoverOptions extends Resolving {
   readonly hosts: readonly string[];
   /** Whether to take the addresses from machines outside the group too. */
   readonly overridesConflicts: boolean;
+  /** The network routes the address here, so it may be in any subnet, and a gateway may respond for it. */
+  readonly isRouted?: boolean;
   readonly timers: Timers;
   readonly log: Log;
   readonly onFinding: (finding: VirtualAddressFinding) => void;

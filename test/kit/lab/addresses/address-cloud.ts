@@ -4,7 +4,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { addressProgram } from './address-lab.js';
 import type { Lab } from '../lab.js';
-import { namespaceName } from '../hosts/lifecycle.js';
 import type { MonitorPlan } from '../../../../tools/local-hosts/monitor-process.js';
 import type { MonitorProgram } from '../hosts/monitor-program.js';
 import { completeLines } from '../../complete-lines.js';
@@ -21,10 +20,10 @@ export interface CloudCall {
 
 /**
  * The hook script. The cloud records which host owns the address. A claim takes it from any other host, and a release
- * has no effect except on the owner.
+ * has no effect except on the owner. It has no capabilities, as under the shipped unit.
  */
 const COMMAND = `#!/bin/sh
-cloud=$1 host=$2 namespaces=$3 verb=$4 address=$5 interface=$6
+cloud=$1 host=$2 verb=$3
 case $(cat "$cloud/$verb-$host" 2>/dev/null) in
   fails) echo "$verb is refused: over the quota" >&2; exit 1 ;;
   hangs) echo $$ >>"$cloud/hung-$verb"; sleep 60 ;;
@@ -35,13 +34,10 @@ owner=$(cat "$cloud/owner" 2>/dev/null)
 [ "$verb" = verify ] || echo "$host $verb" >>"$cloud/calls"
 case $verb in
   claim)
-    [ -z "$owner" ] || [ "$owner" = "$host" ] || ip -n "$namespaces$owner" addr del "$address" dev "$interface" 2>/dev/null
-    ip addr replace "$address" dev "$interface" || exit 1
     echo "$host" >"$cloud/owner"
     ;;
   release)
     [ "$owner" = "$host" ] || exit 0
-    ip addr del "$address" dev "$interface"
     rm "$cloud/owner"
     ;;
   verify)
@@ -98,6 +94,7 @@ export function cloudProgram(): MonitorProgram {
   };
 }
 
+const UNPRIVILEGED = ['setpriv', '--bounding-set=-all', '--inh-caps=-all', '--no-new-privs'];
 const VERBS: readonly CloudVerb[] = ['claim', 'release', 'verify'];
 
 function hooksOf({ address, dir }: MonitorPlan): { readonly [Verb in CloudVerb]?: readonly string[] } {
@@ -106,7 +103,7 @@ function hooksOf({ address, dir }: MonitorPlan): { readonly [Verb in CloudVerb]?
   const program = join(cloud, 'address');
   if (!existsSync(program)) writeFileSync(program, COMMAND, { mode: 0o755 });
   const host = address.split('.').at(-1) ?? '';
-  return Object.fromEntries(VERBS.map((verb) => [verb, [program, cloud, host, namespaceName(0).slice(0, -1), verb]]));
+  return Object.fromEntries(VERBS.map((verb) => [verb, [...UNPRIVILEGED, program, cloud, host, verb]]));
 }
 
 function cloudOf(hostDir: string): string {

@@ -88,7 +88,12 @@ describe('virtual addresses in the configuration', () => {
     expect(problemOf(`${oneOf('10.0.0.100')}    address_mode: hooks\n`)).to.include('has no commands');
     const hooks = '    address_hooks: { claim: [/c, x], release: [/r], verify: [/v] }\n';
     const config = load(`${oneOf('10.0.0.100')}    address_mode: hooks\n${hooks}`);
-    expect(config.groups[0]?.addressHooks).to.deep.equal({ claim: ['/c', 'x'], release: ['/r'], verify: ['/v'] });
+    expect(config.groups[0]?.addressHooks).to.deep.equal({
+      claim: ['/c', 'x'],
+      release: ['/r'],
+      verify: ['/v'],
+      assign: true,
+    });
     expect(config.warnings.join()).not.to.include('address_hooks');
     expect(load(`${oneOf('10.0.0.100')}${hooks}`).warnings.join()).to.include('address_hooks are never run');
   });

@@ -57,7 +57,7 @@ const withMacs = (macs: Record<string, string>) =>
 const withCopy = (...copies: readonly ReturnType<typeof copy>[]) =>
   withInterface({ all: [...(QUIET.all ?? []), ...copies], own: [...QUIET.own, ...copies] });
 const HOOKS = `    address_mode: hooks
-    address_hooks: { claim: [/claim, x], release: [release], verify: [/verify] }
+    address_hooks: { claim: [/claim, x], release: [release], verify: [/verify], assign: false }
 `;
 const KEEPALIVED = '    address_mode: keepalived\n    keepalived: { virtual_router_id: 51 }\n';
 
@@ -249,6 +249,17 @@ describe('the preflight check of a host', () => {
       'problem address_hooks.claim[0]: does not exist: /claim',
       'problem address_hooks.release[0]: does not exist: release',
     ]);
+  });
+
+  it('requires privileges for an address that hooks only route', async () => {
+    const more = HOOKS.replace(', assign: false', '');
+    expect(await findingsOn({}, { more })).to.deep.equal([]);
+    expect((await findingsOn({ capabilities: async () => NO_RIGHTS }, { more })).join()).to.include('CAP_NET_ADMIN');
+  });
+
+  it('says so if it cannot try the hooks in the sandbox of the monitor', async () => {
+    const sandbox = async () => ({ kind: 'unavailable', reason: 'that needs root' }) as const;
+    expect((await findingsOn({ sandbox }, { more: HOOKS }))[0]).to.match(/^warning .*was not tried.*needs root/);
   });
 
   it('warns of a power fence that cannot be run', async () => {
