@@ -15,7 +15,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, `operation`, `backup`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `operation`, `backup`, `single-server`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -42,6 +42,7 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   (cluster) => hostFiles(cluster).filter((finding) => !isShortage(finding)),
   failingChannels,
   engineNotices,
+  loneServers,
   unfinishedUpgrade,
 ];
 
@@ -321,6 +322,16 @@ function engineNotices({ groups }: ClusterView): readonly Finding[] {
       kind === 'notice' ? { kind, severity: kind, text, advice: null, groups: [group] } : [],
     ),
   );
+}
+
+/** Only a notice, because the operator may want no more than that. */
+function loneServers({ groups, hosts, supervisor }: ClusterView): readonly Finding[] {
+  const names = namesOf(
+    groups.filter(({ snapshot }) => snapshot.servers.length === 1 && snapshot.leadership !== 'watching'),
+  );
+  const text = `Nothing can take over in ${groupsText(names)}: there is no second server.`;
+  const advice = hosts.length === 1 && supervisor.namespace === undefined ? 'To add a host: ts invite' : null;
+  return names.length === 0 ? [] : [{ kind: 'single-server', severity: 'notice', text, advice, groups: names }];
 }
 
 function unfinishedUpgrade({ upgrade: { state, text } }: ClusterView): readonly Finding[] {

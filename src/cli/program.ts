@@ -3,6 +3,7 @@
 import { Command, Option, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { AppError } from '../platform/errors.js';
 import { errorWithGroup } from '../texts/advice.js';
+import { withAddressesForNames } from './client/shown-names.js';
 import { GLOBAL_OPTIONS, usageOf, type Definition } from './commands/definition.js';
 import { renderFamilyHelp, renderHelp } from './help.js';
 import { COMMANDS } from './sections.js';
@@ -41,7 +42,10 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
       const options = command.opts();
       if (definition.isChange === true && options['dryRun'] !== true) io.setInterruptMessage?.(CHANGE_INTERRUPTED);
       try {
-        onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
+        const all = { ...options, ...program.opts() };
+        const hasHosts = definition.completes === 'servers' || definition.takesHosts === true;
+        const args = hasHosts ? await withAddressesForNames(io, all, command.processedArgs) : command.processedArgs;
+        onDone(await definition.run(io, all, ...args));
       } catch (error) {
         throw errorWithGroup(error, typeof options['group'] === 'string' ? options['group'] : null);
       }

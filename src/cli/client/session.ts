@@ -1,5 +1,6 @@
 // Finds the monitors and the operator's credentials, and tries each monitor until one responds.
 
+import { statSync } from 'node:fs';
 import { joinAddress, HTTP_PORT, parseAddress, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
@@ -68,8 +69,10 @@ export async function withMonitor<T>(
     }
   }
   if (refusal !== null) throw refusal;
+  const isNew = findMonitors(io, options, config)[0] === LOCALHOST && isMissing(io.configFile ?? DEFAULT_CONFIG_FILE);
+  const remedy = isNew && config === null ? 'Quorate is not set up on this host. Run ts setup' : 'Start quorated there';
   throw new AppError('E_UNREACHABLE', `no monitor responded:\n${failures.join('\n')}`, {
-    hint: 'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.',
+    hint: `${remedy}, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.`,
   });
 }
 
@@ -111,6 +114,15 @@ async function readOperator(io: Io, { keyFile }: CommonOptions, config: HostConf
   const key = await readKey(io.env, keyFile);
   const addresses = await readAddresses(config);
   return { name: operatorName(io.env), key, secrets: await readSecrets(config), tls: await readCa(config), addresses };
+}
+
+/** False for a file in a directory that this user may not enter. */
+function isMissing(file: string): boolean {
+  try {
+    return statSync(file, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
 }
 
 function shouldTryNext(error: unknown): error is AppError {

@@ -51,6 +51,7 @@ export const DATA_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'restart',
     args: '[address]',
+    takesHosts: true,
     summary: 'restart PostgreSQL servers in the right order',
     example: 'restart',
     options: {

@@ -23,6 +23,8 @@ export interface Definition<Args extends string = string, Table extends OptionTa
   readonly isDefault?: true;
   /** What the shell offers for the arguments. */
   readonly completes?: 'servers' | 'divergences' | 'files' | 'shells';
+  /** Its arguments are hosts, which may be given by their shown names. Implied by `completes: 'servers'`. */
+  readonly takesHosts?: true;
   /** Returns the exit code. Load heavy modules with `import()`, which keeps them out of the startup bundle. */
   run(io: Io, options: CommonOptions, ...args: unknown[]): Promise<number>;
 }

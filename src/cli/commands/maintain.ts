@@ -18,6 +18,7 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'drain',
     args: '<host>',
+    takesHosts: true,
     summary: 'move all masters off a host so that it can be restarted',
     example: 'drain 10.0.0.5',
     options: {
@@ -42,6 +43,7 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'undrain',
     args: '<host>',
+    takesHosts: true,
     summary: 'return a drained host to service',
     example: 'undrain 10.0.0.5',
     options: {

@@ -12,6 +12,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
       defineCommand({
         name: 'add host',
         args: '<address>',
+        takesHosts: true,
         summary: 'add a voting monitor and its replicas',
         example: 'add host 10.0.0.8',
         options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
@@ -21,6 +22,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
       defineCommand({
         name: 'add arbiter',
         args: '<address>',
+        takesHosts: true,
         summary: 'add a voting monitor without a server',
         example: 'add arbiter 10.0.0.9',
         options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },

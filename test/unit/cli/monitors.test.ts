@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parseMonitorAddress } from '../../../src/cli/client/monitor-address.js';
+import { nodeTcp } from '../../../src/platform/endpoint/tcp.js';
 import { ts } from './ts-bed.js';
 import { useHttpBed } from '../ports/http/use-http-bed.js';
 import { useTempDirectory } from '../../kit/temp-directory.js';
@@ -32,6 +33,14 @@ describe('the monitors that ts queries', () => {
         'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
     );
     await Promise.all([html.close(), closing.close(), json.close()]);
+  });
+
+  it('do not exist before ts setup, which is then the advice', async () => {
+    const tcp = { ...nodeTcp, connect: () => nodeTcp.connect({ host: '127.0.0.1', port: 1 }) };
+    const advice = async () => (await ts(['status'], { tcp, configFile: at('new.yaml') })).stderr;
+    expect(await advice()).to.include('Quorate is not set up on this host. Run ts setup');
+    writeFileSync(at('new.yaml'), 'monitor: { address: 127.0.0.1 }');
+    expect(await advice()).to.include('Start quorated there');
   });
 
   it('have 2 s to respond; then the next one is tried', async () => {
