@@ -48,8 +48,8 @@ export function intervalMsOf(check: CheckSettings): number {
 }
 
 /** The monitors may talk over another interface, so the lease does not prove that clients can connect. Null if all are up. */
-export function checkInterfaces({ virtualAddresses = [], addressMode }: EngineSettings): Health | null {
-  if (addressMode === 'hooks') return null;
+export function checkInterfaces({ virtualAddresses = [], addressHooks, addressMode }: EngineSettings): Health | null {
+  if (addressMode === 'hooks' && addressHooks?.assign !== true) return null;
   for (const interfaceName of new Set(virtualAddresses.map((each) => each.interfaceName))) {
     const detail = interfaceProblemOf({ interfaceName }, readLinkState(interfaceName));
     if (detail !== null) return unhealthy(detail);

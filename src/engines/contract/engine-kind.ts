@@ -122,6 +122,7 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly voters?: readonly MonitorId[];
   readonly virtualAddresses?: readonly { readonly address: string; readonly interfaceName: string }[];
   readonly addressMode?: 'quorate' | 'keepalived' | 'hooks';
+  readonly addressHooks?: { readonly assign: boolean } | null;
   readonly readerAddresses?: readonly { readonly address: string }[];
   readonly downAfterMs?: number;
   readonly rejoin?: 'automatic' | 'manual';
