@@ -49,7 +49,7 @@ describe("ts check config, with the operator's programs on a stock host", functi
     await host.run('rm -f /srv/checked');
     const hooks = { claim: ['/usr/local/bin/writer'], release: ['/root/check'], verify: ['true'] };
     const output = await check({ address_mode: 'hooks', address_hooks: hooks });
-    expect(output).to.match(/address_hooks.release\[0\]: cannot be run by the monitor[^]*not ready: 1 problem/);
+    expect(output, output).to.match(/address_hooks.release\[0\]: cannot be run by the monitor[^]*not ready: 1 problem/);
     await host.run('test ! -e /srv/checked');
   });
 });

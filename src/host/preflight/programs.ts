@@ -23,8 +23,10 @@ const USE_PATH = 'use the absolute path of a program that the monitor can execut
 const SANDBOX =
   'The monitor runs it without privileges, cannot see /root, /home or /tmp, and cannot write. Move it to /usr/local/bin, or grant what it needs with systemctl edit quorated';
 
-/** Fails as `exec` would, also for a script that cannot be read or has no interpreter. */
-const MAY_RUN = `p=$(command -v "$0") && [ -f "$p" ] && [ -x "$p" ] || { echo "$0 is missing or not executable" >&2; exit 126; }
+/** Fails as `exec` would, also for a script that cannot be read or has no interpreter. `command -v` would find builtins. */
+const MAY_RUN = `set -f; p=$0
+case $p in */*) ;; *) IFS=:; for d in $PATH; do [ -x "$d/$0" ] && p=$d/$0 && break; done; unset IFS ;; esac
+[ -f "$p" ] && [ -x "$p" ] || { echo "$0 is missing or not executable" >&2; exit 126; }
 [ "$(head -c 2 "$p")" = '#!' ] || { [ -r "$p" ]; exit; }
 set -- $(head -n 1 "$p" | cut -c 3-); [ -x "$1" ] || { echo "its interpreter $1 is missing" >&2; exit 126; }`;
 
