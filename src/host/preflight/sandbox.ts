@@ -35,7 +35,7 @@ export async function openSandbox(timers: Timers): Promise<Sandbox | null> {
 }
 
 /** The settings of a unit and its drop-ins that affect a child process, in their order. */
-export function sandboxSettings(unit: string): readonly string[] {
+function sandboxSettings(unit: string): readonly string[] {
   const sections = unit.replaceAll('\\\n', ' ').split(/^(?=\[)/m);
   return sections
     .filter((section) => section.startsWith('[Service]'))

@@ -29,7 +29,10 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
     await startPrometheus();
     await waitFor('two scrapes of every monitor', async () => (await query(`up offset ${STEP} == 1`)).length === 3);
   });
-  after(() => Promise.all([site.close(), certificates.remove(), web.close()]));
+  after(async () => {
+    await Promise.all([site.close(), certificates.remove()]);
+    web.close();
+  });
 
   /** The address is held while the file `unplugged` does not exist. */
   async function startMonitor(n: number): Promise<void> {
