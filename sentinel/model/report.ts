@@ -130,6 +130,8 @@ export interface ServerReport {
   readonly hasLog?: true;
   /** 0 = never to be promoted; otherwise the lower is preferred. */
   readonly priority: number;
+  /** A replica that clients are not to be told about. */
+  readonly isUnannounced?: true;
   /** A replica's view of its master; null on a master. */
   readonly upstream: Upstream | null;
   /** The replicas that a master reports; empty on a replica. */

@@ -101,6 +101,8 @@ export interface ServerSnapshot {
   readonly instance: string | null;
   /** Engine-specific facts; absent if there are none. */
   readonly details?: Details | undefined;
+  /** A replica that clients are not to be told about. */
+  readonly isUnannounced?: boolean;
   /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
   readonly sinceUnixMs?: number | undefined;
   /** What each live monitor sees. */
@@ -191,6 +193,7 @@ export function probedSnapshot(health: ServerHealth, master: ServerHealth | null
     sdownForMs: downSinceMs === null ? null : now - downSinceMs,
     answeredAgoMs: answeredAtMs === null ? null : Math.max(0, Math.round(now - answeredAtMs)),
     instance: report?.instance ?? null,
+    ...(report?.isUnannounced && { isUnannounced: true }),
     ...(report?.details && { details: report.details }),
   };
 }

@@ -27,7 +27,8 @@ export function bestForcible(state: State, servers = serversOf(state)): ServerId
   const lack = (server: ServerId): number =>
     knownLag(state, server) ?? (server === state.record.groupState?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
-  const isBarred = (server: ServerId): number => Number(isNeverPromoted(state.config, server));
+  const isBarred = (server: ServerId): number =>
+    Number(isNeverPromoted(state.config, server) || healthOf(state, server).report?.priority === 0);
   const compare = (a: ServerId, b: ServerId): number =>
     isEmpty(a) - isEmpty(b) || isBarred(a) - isBarred(b) || lack(a) - lack(b) || offset(b) - offset(a);
   return servers.filter((server) => whyNotForcible(state, server) === null).toSorted(compare)[0] ?? null;

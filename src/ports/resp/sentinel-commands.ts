@@ -174,7 +174,7 @@ function replicas(call: Call): Reply {
   return inGroup(call, (group) => {
     const view = withMaster(group);
     if (view === null) return array([]);
-    const others = view.snapshot.servers.filter((server) => server !== view.master);
+    const others = view.snapshot.servers.filter((server) => server !== view.master && server.isUnannounced !== true);
     return array(others.map((server) => instance(replicaFields(view, server))));
   });
 }

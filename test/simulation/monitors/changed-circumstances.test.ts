@@ -82,6 +82,16 @@ describe('an operation whose circumstances change after its plan @long', () => {
     expect((await outcomeOf('restore')).error?.message).to.include('has replaced 10.0.0.1:6379 as master');
   });
 
+  it('does not make a replica with the priority 0 master, although only its host has the backup', async () => {
+    await site.run(2, 'backup');
+    for (const n of [2, 3]) site.server(n).priority = 0;
+    await site.cluster.clock.sleep(30_000);
+    expect((await site.ts(2, 'restore', 'b1', '--yes')).stderr).to.match(/its priority is 0[^]*replica-priority 100/);
+    for (const n of [2, 3]) site.server(n).priority = 100;
+    await site.cluster.clock.sleep(30_000);
+    await site.run(2, 'restore', 'b1', '--yes', '--timeout', '60');
+  });
+
   it('does not remove a host in the guise of its replacement by a member', async () => {
     expect((await site.ts(2, 'replace', 'host', '10.0.0.3', '10.0.0.2')).stderr).to.match(
       /10\.0\.0\.2 is a member already[^]*always a master[^]*E_UNSAFE/,

@@ -65,6 +65,7 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
     instance,
     position,
     priority: report.priority,
+    ...(report.isUnannounced && { isUnannounced: true }),
     upstream: report.upstream && { ...report.upstream, master: memberAt(report.upstream.master) },
     replicas: report.replicas.map(memberAt),
     isFenced,

@@ -78,6 +78,7 @@ function replicaReport(fields: InfoFields, context: ReportContext): ReplicationR
     instance: context.instance,
     position: positionOf(fields, 'slave_repl_offset'),
     priority: parseWhole(fields.get('slave_priority')) ?? DEFAULT_PRIORITY,
+    ...(fields.get('replica_announced') === '0' && { isUnannounced: true }),
     upstream: upstreamOf(fields),
     replicas: [],
   };

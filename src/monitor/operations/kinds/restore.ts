@@ -65,7 +65,8 @@ export const RESTORE = defineKind<Args>({
       const hint = `The last backup before that time is ${backup.id}.`;
       throw new AppError('E_USAGE', '--time needs PostgreSQL with pgBackRest', { hint });
     }
-    const target = byPreference(group).find(({ host }) => backup.hosts.includes(host));
+    const holders = byPreference(group).filter(({ host }) => backup.hosts.includes(host));
+    const target = holders.find(mayBeMaster) ?? holders[0];
     if (target === undefined) {
       const hint = 'Copy its directory to the same place on such a host.';
       throw new AppError('E_NO_BACKUP', `backup ${backup.id} is on no host with a server`, { hint });
@@ -122,6 +123,12 @@ async function planOf(
   wanted: Pick<Args, 'backup' | 'force' | 'settings'>,
 ): Promise<Omit<Plan<Args>, 'title'>> {
   requireQuorum(document);
+  if (!mayBeMaster(server)) {
+    const copying = wanted.backup === null ? '' : ", or copy the backup's directory to the same place on another host";
+    throw new AppError('E_UNSAFE', `${server.server} would become master, but its priority is 0`, {
+      hint: `Nothing was changed. Run CONFIG SET replica-priority 100 on it for the time of this command${copying}.`,
+    });
+  }
   const [{ group }, { backup }, target] = [document, wanted, placeOf(services, server)];
   await services.remote.checkJob(target.monitor, { group, kind: 'prepare', backup: backup ?? undefined });
   const others = document.servers.filter((each) => each !== server);
@@ -136,6 +143,10 @@ async function planOf(
     ...(movesMaster(args) ? [`A switchover makes ${saved.server} master.`] : []),
   ];
   return { group, args, lines };
+}
+
+function mayBeMaster({ priority, role }: ServerDocument): boolean {
+  return priority !== 0 || role === 'master';
 }
 
 /** The servers whose monitors run: those in service, then those that respond, and among equals the most advanced. */
