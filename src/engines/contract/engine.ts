@@ -204,6 +204,8 @@ export interface EngineServer extends WatchedServer {
   runJob?(job: Job, control: JobControl): Promise<JobResult>;
   /** Reports the server's PID on each new connection. Only for servers that consist of one process. */
   onProcess?(listener: (processId: number) => void): void;
+  /** Fires when the engine has made the running server listen anew. Its new sockets are closed until they are admitted. */
+  onNewSockets?(listener: () => void): void;
   /** Why the watchdogs would not cover the local server; null if they would, or if it does not respond. Changes nothing. */
   findBypass?(timeoutMs: number): Promise<Advice | null>;
   /** Whether it has a Unix socket, a second port or a forwarded one; null if unknown. Only together with `onProcess`. */

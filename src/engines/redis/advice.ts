@@ -63,7 +63,7 @@ export function adviceFor({ result, why }: Failure): readonly Advice[] {
 
 const SEE_GUIDE = 'see docs/start/install.md#redis';
 const HINTS: Readonly<Partial<Record<Exclude<Failure['result']['kind'], 'faulty'> | Fault, string>>> = {
-  refused: 'start it; on Debian it listens only on 127.0.0.1: add bind * -::* to its redis.conf',
+  refused: 'start it; on Debian it listens only on 127.0.0.1: add its host address to bind in its redis.conf',
   silent: 'check whether it is hung or blocked by a firewall',
   loading: 'wait until it has loaded its data',
   'wrong-password': 'set its password in groups[].auth',

@@ -5,9 +5,10 @@ import type { Resolving } from '../../platform/endpoint/resolver.js';
 import { AppError } from '../../platform/errors.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { AuditPace } from '../contract/audit-pace.js';
-import type { Engine } from '../contract/engine.js';
+import type { Engine, MasterChange } from '../contract/engine.js';
 import type { EngineSettings } from '../contract/engine-kind.js';
 import { refusalOf } from './actions/refusal.js';
+import { Comparison } from './audit/comparison.js';
 import type { Profiles } from './audit/fit.js';
 import { openFileInspector } from './audit/next-start.js';
 import type { RedisAuth } from './connection/greeting.js';
@@ -35,12 +36,18 @@ export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly auditPace?: AuditPace;
   /** Default: every server is accepted. */
   readonly identities?: IdentityCheck;
+  readonly addresses?: Addresses;
 }
+
+type Addresses = Pick<EngineSettings, 'virtualAddresses' | 'readerAddresses' | 'addressMode'>;
 
 /** Throws `E_CONFIG` if a certificate or key cannot be read. */
 export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSettings> {
+  const { auth, renamed, clientName, localAddress, resolver, timers, auditPace } = options;
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
+  const comparison = options.hasLeases === true ? new Comparison(options.auth) : null;
+  let virtualAddresses = addressesOnHosts(options.addresses ?? {});
   const routes: Routes = new Map();
   const limits = new MasterLimits(options);
   const identities = options.identities ?? new IdentityCheck({ timers: options.timers });
@@ -59,20 +66,22 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
       const attached = createRedisServer({
         server,
         profiles,
+        comparison,
+        virtualAddresses: () => virtualAddresses,
         routes,
         limits,
         identities,
         isWatchdogOff: () => isWatchdogOff,
         onOtherListener: () => onOtherListener?.(server),
-        auth: options.auth,
+        auth,
         tls,
-        renamed: options.renamed,
-        clientName: options.clientName,
-        localAddress: options.localAddress,
-        resolver: options.resolver,
-        timers: options.timers,
+        renamed,
+        clientName,
+        localAddress,
+        resolver,
+        timers,
         isAudited: options.isAudited === true,
-        auditPace: options.auditPace,
+        auditPace,
         inspectInTurn: options.home?.shared?.('redis-inspections', createMutex),
         upkeep,
         hasLeases: options.hasLeases === true,
@@ -87,8 +96,13 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
     reconfigure: (settings) => {
       limits.replicaTimeoutSeconds = Number(settings.engineKeys['replica_timeout']) / 1000;
       isWatchdogOff = settings.isWatchdogOff === true;
+      virtualAddresses = addressesOnHosts(settings);
     },
-    noteGroup: (group) => identities.noteGroup(group),
+    noteGroup: (group) => {
+      comparison?.noteMaster(group.master);
+      identities.noteGroup(group);
+    },
+    ...(comparison && { cautions: (change: MasterChange) => comparison.cautions(change) }),
     noteLease: (lease) => {
       ({ hasGroupState } = lease);
       identities.noteLease(lease);
@@ -96,6 +110,11 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
     start: () => limits.load(),
     close: () => limits.close(),
   };
+}
+
+/** Hooks may route an address to a host without giving it to the host, as a cloud's NAT does. */
+function addressesOnHosts({ virtualAddresses = [], readerAddresses = [], addressMode }: Addresses): readonly string[] {
+  return addressMode === 'hooks' ? [] : [...virtualAddresses, ...readerAddresses].map(({ address }) => address);
 }
 
 function readTls(tls: RedisTls) {

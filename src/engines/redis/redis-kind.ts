@@ -46,7 +46,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
     'Each redis.conf is rewritten, without the include of redis-managed.conf.',
     'The monitors no longer tell Sentinel clients where the master is.',
   ],
-  open: ({ auth, tls, engineKeys, servers, isWatched = true, isWatchdogOff = false }, caller) =>
+  open: ({ auth, tls, engineKeys, servers, isWatched = true, isWatchdogOff = false, ...addresses }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
@@ -55,6 +55,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
       identities: new IdentityCheck(caller, servers),
       hasLeases: !isWatched,
       isWatchdogOff,
+      addresses,
       isAudited: caller.home !== undefined,
       ...caller,
     }),

@@ -3,7 +3,7 @@
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { Mutex } from '../../platform/mutex.js';
 import type { Advice, EngineServer, FenceResult, ReleaseOptions, ReleaseResult } from '../contract/engine.js';
-import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { isLoopback, splitAddress } from '../../platform/endpoint/host-port.js';
 import { isThisHost, listenerOf, type Resolving } from '../../platform/endpoint/resolver.js';
 import { openLineCoprocess } from '../../platform/processes/coprocess.js';
 import { launcherFor } from '../../platform/processes/launcher.js';
@@ -12,13 +12,15 @@ import { reinitBy } from '../contract/jobs.js';
 import { adviceFor, adviseOn, isPersistent } from './advice.js';
 import { dismiss, killScript, fence, unfence, withholdFullSyncs } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
+import { Binding } from './audit/binding.js';
+import type { Comparison } from './audit/comparison.js';
 import type { Profiles } from './audit/fit.js';
 import { bypassIn, Listeners, readPath, type ListenersOptions } from './audit/listeners.js';
 import { NextStart, openFileInspector, type NextStartOptions } from './audit/next-start.js';
 import { createRestoreDetector } from './backup/restored-by-hand.js';
 import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
 import { TallyLog } from './session/tallies.js';
-import { follow } from './actions/follow.js';
+import { follow, reinit } from './actions/follow.js';
 import { ignoreLoss } from './connection/link.js';
 import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
@@ -44,6 +46,8 @@ export interface RedisServerOptions
   readonly isAudited: boolean;
   readonly auditPace: AuditPace | undefined;
   readonly profiles: Profiles;
+  readonly comparison: Comparison | null;
+  readonly virtualAddresses: () => readonly string[];
   readonly routes: Routes;
   readonly limits: MasterLimits;
   readonly identities: IdentityCheck;
@@ -56,7 +60,6 @@ export interface RedisServerOptions
 /** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
 const SAVE_FRACTION = 0.1;
 const REINIT_MS = 10_000;
-const ANEW = { keepsClients: false, isFull: true };
 
 export function createRedisServer(options: RedisServerOptions): EngineServer {
   const { server, limits, tls, timers, isWatchdogOff, onOtherListener } = options;
@@ -65,9 +68,11 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
   const access = accessTo(options, listeners);
   const session = createSession(access);
   const upstream = upstreamFinder(options, session);
-  const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(timers), listeners };
+  options.comparison?.add(server, access);
+  const binding = bindingOf(options, access);
+  const observers = { nextStart: nextStartOf(options), tallyLog: new TallyLog(timers), listeners, binding };
   const report = reporter(options, access, observers);
-  const query = querier(options, session);
+  const query = querier(options, session, binding);
   const pingOrReport = (peer: RedisPeer) => ping(peer, report);
   const act = actor(server, session);
   const makeMaster = promoter(options, act);
@@ -100,10 +105,11 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
     resume: ({ disconnectsClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, disconnectsClients)),
     changePassword: (change) => {
       const request = { ...change, user: options.auth.user ?? 'default', isAlone: session.watchActions() };
-      return act(change.timeoutMs, (peer) => changePassword(peer, request));
+      return act(change.timeoutMs, (peer) =>
+        changePassword(peer, { ...request, askAboutFile: fileAsker(options, peer, change.timeoutMs) }),
+      );
     },
-    runJob: (job) =>
-      reinitBy(job, (master) => act(REINIT_MS, (peer) => follow(peer, { ...upstream(master), ...ANEW }))),
+    runJob: (job) => reinitBy(job, (master) => act(REINIT_MS, (peer) => reinit(peer, upstream(master)))),
     release: (request) => releaseServer(session, options, request),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => session.onIdentified(({ processId }) => void (processId !== null && listener(processId))),
@@ -111,6 +117,7 @@ export function createRedisServer(options: RedisServerOptions): EngineServer {
       const task = async ({ link }: RedisPeer) => bypassIn(await readPath(link, splitAddress(server).port));
       return session.run({ kind: 'query', timeoutMs, task, otherwise: () => null });
     },
+    onNewSockets: (listener) => void (binding !== null && (binding.onChange = listener)),
     hasOtherListener: () => listeners.hasOther,
     close: () => close(options, session, observers),
   };
@@ -132,6 +139,7 @@ function accessTo(options: RedisServerOptions, listeners: Listeners): AuditOptio
     server,
     address,
     profiles,
+    comparison: options.comparison,
     auth,
     tls,
     renamed,
@@ -158,21 +166,33 @@ function nextStartOf(options: RedisServerOptions): NextStart | null {
   return new NextStart({ ...upkeep, server: listenerOf(server, resolver?.self), timers });
 }
 
+/** Null unless this monitor leads the server on its host. Hosts on loopback addresses share one port, and are demos. */
+function bindingOf(options: RedisServerOptions, access: SessionOptions): Binding | null {
+  const { server, upkeep, hasLeases, virtualAddresses } = options;
+  const isLed = upkeep !== undefined && hasLeases === true && isOwn(options) && !isLoopback(access.address.host);
+  return isLed ? new Binding({ server, access, virtualAddresses, log: upkeep.log }) : null;
+}
+
 interface Observers {
+  readonly binding: Binding | null;
   readonly nextStart: NextStart | null;
   readonly tallyLog: TallyLog;
   readonly listeners: Listeners;
 }
 
 /** A probe that adds the audit's findings, and records the server's original settings in the same round trip. */
-function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart, tallyLog, listeners }: Observers) {
+function reporter(options: RedisServerOptions, access: AuditOptions, observers: Observers) {
+  const { nextStart, tallyLog, listeners, binding } = observers;
   const { server, limits, timers, isAudited, auditPace } = options;
   const withFindings = createAuditor({
     server,
     timers,
     auditPace,
     audit: (request) => audit(access, request),
-    otherFindings: () => [...(nextStart?.findings ?? []), ...(listeners.obstacle === null ? [] : [listeners.obstacle])],
+    otherFindings: () => [
+      ...(nextStart?.findings ?? []),
+      ...[listeners.obstacle, binding?.finding].flatMap((each) => each ?? []),
+    ],
   });
   return async (peer: RedisPeer): Promise<ProbeResult> => {
     const [, result] = await Promise.all([
@@ -181,6 +201,7 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
       limits.found?.note(server, peer.link),
     ]);
     if (result.kind !== 'answered') return result;
+    if (listeners.isDirect) await binding?.cover(peer);
     // The file is found through the process that has the port. That of a proxy would lead to a file of the host.
     if (listeners.isDirect) nextStart?.note(peer.link, result);
     if (options.hasLeases === true) void tallyLog.note(peer, result).catch(ignoreLoss);
@@ -190,7 +211,9 @@ function reporter(options: RedisServerOptions, access: AuditOptions, { nextStart
   };
 }
 
-async function close({ server, profiles, routes }: RedisServerOptions, session: Session, { nextStart }: Observers) {
+async function close(options: RedisServerOptions, session: Session, { nextStart }: Observers) {
+  const { server, profiles, comparison, routes } = options;
+  comparison?.delete(server);
   profiles.delete(server);
   routes.delete(server);
   await Promise.all([nextStart?.close(), session.close()]);
@@ -234,13 +257,14 @@ function unfencer(
   };
 }
 
-function querier(options: RedisServerOptions, session: Session) {
+function querier(options: RedisServerOptions, session: Session, binding: Binding | null) {
   const { server, resolver, timers, inspectInTurn: inTurn } = options;
   const isInspected = inTurn !== undefined && isOwn(options);
   const detect =
     isInspected && createRestoreDetector({ server: listenerOf(server, resolver?.self), session, timers, inTurn });
   return (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
-    const result = session.run({ kind: 'query', timeoutMs, task, otherwise: resultOf });
+    const asked = session.run({ kind: 'query', timeoutMs, task, otherwise: resultOf });
+    const result = binding === null ? asked : asked.then((first) => binding.recover(first));
     return detect === false ? result : result.then(detect);
   };
 }
@@ -251,10 +275,24 @@ function resultOf({ result }: Failure): ProbeResult {
 
 async function releaseServer(
   session: Session,
-  { server, limits, resolver, timers }: RedisServerOptions,
+  options: RedisServerOptions,
   { mayUnfence, timeoutMs }: ReleaseOptions,
 ): Promise<ReleaseResult> {
-  const askAboutFile = async ({ link }: RedisPeer, verb: string, file: string): Promise<string> => {
+  const { server, limits } = options;
+  const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server) };
+  const result = await session.run<ReleaseResult>({
+    kind: 'action',
+    timeoutMs,
+    task: (peer) => release(peer, { ...request, askAboutFile: fileAsker(options, peer, timeoutMs) }),
+    otherwise: ({ why }) => ({ isDone: false, reason: why }),
+  });
+  if (!result.isDone) return { isDone: false, reason: `${server} ${result.reason}` };
+  limits.found?.forget(server);
+  return { isDone: true, warning: result.warning && `${server} ${result.warning}` };
+}
+
+function fileAsker({ server, resolver, timers }: RedisServerOptions, { link }: RedisPeer, timeoutMs: number) {
+  return async (verb: string, file: string): Promise<string> => {
     if (!isThisHost(splitAddress(server).host, resolver)) return 'skipped its host has no monitor';
     const path = await readPath(link, splitAddress(server).port);
     if (path === undefined) return 'failed the server is busy';
@@ -265,16 +303,6 @@ async function releaseServer(
     await program.close();
     return answer.isAnswered ? answer.line : `failed ${answer.reason}`;
   };
-  const request = { mayUnfence, found: limits.found?.of(server) ?? {}, ...limits.saved(server) };
-  const result = await session.run<ReleaseResult>({
-    kind: 'action',
-    timeoutMs,
-    task: (peer) => release(peer, { ...request, askAboutFile: (verb, file) => askAboutFile(peer, verb, file) }),
-    otherwise: ({ why }) => ({ isDone: false, reason: why }),
-  });
-  if (!result.isDone) return { isDone: false, reason: `${server} ${result.reason}` };
-  limits.found?.forget(server);
-  return { isDone: true, warning: result.warning && `${server} ${result.warning}` };
 }
 
 async function observe(access: SessionOptions, timeoutMs: number): Promise<Sighting | null> {

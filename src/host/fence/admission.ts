@@ -16,7 +16,7 @@ import type { Gate } from './gate.js';
 
 export interface AdmissionOptions {
   readonly gate: Gate;
-  readonly engineServer: Pick<EngineServer, 'server' | 'probe' | 'fence' | 'withholdFullSyncs'>;
+  readonly engineServer: Pick<EngineServer, 'server' | 'probe' | 'fence' | 'withholdFullSyncs' | 'onNewSockets'>;
   /** That of the server's fences and unfences. */
   readonly queue: ActionQueue;
   readonly timers: Timers;
@@ -44,6 +44,8 @@ export class Admission {
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
+    const { gate, engineServer } = options;
+    engineServer.onNewSockets?.(() => void gate.look(engineServer.server).then(() => this.#maybeAdmit()));
   }
 
   /** Call when the core fences or unfences the server. Until then, another supervisor may be in charge of it. */

@@ -2,6 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Bed } from '../../kit/process/bed.js';
+import { GROUP } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 describe('a redis.conf that another program changes', () => {
@@ -72,5 +73,44 @@ describe('a redis.conf that another program changes', () => {
     await awaitEnd(replica, 'min-replicas-to-write 1000000');
     expect(textOf(replica)).to.include(`replicaof ${bed.address(master)} 6379`);
     expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
+  });
+
+  it('still starts, in its role, after a switchover and a manual rewrite, with a user in an included file', async () => {
+    for (const n of [1, 2, 3]) {
+      await bed.redis(n, 'ACL', 'SETUSER', 'app', 'on', '>secret', '~*', '+@all');
+      writeFileSync(join(bed.server(n).dir, 'users.inc'), 'user app on >secret ~* +@all\n');
+      appendFileSync(fileOf(n), `include ${bed.server(n).dir}/*.inc\n`);
+    }
+    const isMarked = async (n: number) =>
+      (await bed.server(n).cli('CONFIG', 'GET', 'proc-title-*')).includes('no CONFIG');
+    for (const n of [1, 2, 3]) await waitFor('the mark', () => isMarked(n));
+    for (const n of [1, 2, 3]) await bed.redis(n, 'CONFIG', 'RESETSTAT');
+    await bed.operator(1, 'SENTINEL', 'FAILOVER', GROUP);
+    const master = await bed.waitForSuccessor(1, [1, 2, 3]);
+    await awaitEnd(1, `replicaof ${bed.address(master)} 6379`);
+    await waitFor('the role of the master', async () => textOf(master).includes('\nreplicaof no one\n'));
+    for (const n of [1, 2, 3])
+      expect(await bed.server(n).cli('INFO', 'commandstats')).not.to.match(/rewrite:calls=[1-9]/);
+    await bed.redis(1, 'CONFIG', 'REWRITE');
+    await waitFor('the repair', async () => textOf(1).includes('# An included file has this too: user app '));
+    expect(await restarted(1)).to.match(/^slave/);
+    expect(await restarted(master)).to.match(/^master.*NOREPLICAS.*2147483647$/s);
+  });
+
+  describe('or a change at run time', () => {
+    it('shows in a switchover and in the status if a replica lacks a new user @long', async () => {
+      await bed.redis(1, 'ACL', 'SETUSER', 'late', 'on', '>secret');
+      const { stdout, stderr } = await bed.ts(1, 'switchover', bed.address(2), '--dry-run');
+      expect(stdout + stderr).to.match(/lacks the master's user late|not promotable|cannot be promoted/);
+      await bed.waitForStatus(2, /^not promotable$/, 3);
+      await bed.redis(1, 'ACL', 'DELUSER', 'late');
+    });
+
+    it('hides a replica from Sentinel clients if it says replica-announced no', async () => {
+      await bed.redis(2, 'CONFIG', 'SET', 'replica-announced', 'no');
+      const listed = async () => String(await bed.operator(1, 'SENTINEL', 'REPLICAS', GROUP));
+      await waitFor('a list without it', async () => !(await listed()).includes(bed.address(2)));
+      expect(await listed()).to.include(bed.address(3));
+    });
   });
 });

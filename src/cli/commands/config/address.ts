@@ -5,7 +5,7 @@ import { withValue } from '../../../config/cluster/changes.js';
 import type { Named } from '../../../config/file/document.js';
 import { valueAt } from '../../../config/file/path.js';
 import { rightsIn } from '../../../config/permits.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { splitAddress, type Address } from '../../../platform/endpoint/host-port.js';
 import { interfacesTowards, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import { probePort } from '../../../platform/endpoint/reachability.js';
 import { nodeTcp } from '../../../platform/endpoint/tcp.js';
@@ -74,10 +74,10 @@ export async function claimAddress(io: Io, options: AddressOptions, listed: List
     host: readAddress(listed.address).address,
     port: (servers.find(({ role }) => role === 'master') ?? servers[0])?.port ?? 0,
   };
-  const why = await probePort(target, { tcp: io.tcp ?? nodeTcp, timers: io.timers ?? systemTimers });
+  const why = await awaitPort(io, target);
   const held = `${splitAddress(holder).host} has ${listed.address} now`;
   if (why === null) return { result, outcome: `${held}.`, isWorking: true };
-  const outcome = `${held}, but port ${target.port} does not respond there: ${why}. Make every server of ${group} listen on all addresses.`;
+  const outcome = `${held}, but port ${target.port} does not respond there: ${why}. Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
   return { result, outcome, isWorking: false };
 }
 
@@ -128,6 +128,15 @@ async function awaitHolder(io: Io, options: Options & { readonly group: string }
     const holder = states.find((each) => each.is_assigned && each.held_seconds !== null)?.at ?? null;
     const problem = states.find((each) => each.problem !== null)?.problem ?? null;
     if (holder !== null || timers.nowMs() >= untilMs) return { holder, problem };
+  }
+}
+
+/** The master's monitor may first have to make it listen there. Null once it does; otherwise why not. */
+async function awaitPort(io: Io, target: Address): Promise<string | null> {
+  const timers = io.timers ?? systemTimers;
+  for (const untilMs = timers.nowMs() + CLAIM.timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
+    const why = await probePort(target, { tcp: io.tcp ?? nodeTcp, timers });
+    if (why === null || timers.nowMs() >= untilMs) return why;
   }
 }
 

@@ -9,6 +9,7 @@ import { ALLOW_FULL_SYNC, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, settingOf, type RedisReply } from '../connection/reply.js';
+import { rewriteCommands } from '../session/rewrite.js';
 import type { RedisPeer, SessionOptions } from '../session/session.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
 import type { RedisLink } from '../connection/link.js';
@@ -62,9 +63,10 @@ export async function withholdFullSyncs({ link }: RedisPeer): Promise<ActionResu
 
 /** A group's first master was never promoted, so its redis.conf does not yet withhold full syncs after a restart. */
 async function persistFence({ link }: RedisPeer): Promise<void> {
-  const limits = limitsIn(await link.call(...READ_LIMITS));
+  const [reply, rewrite] = await Promise.all([link.call(...READ_LIMITS), rewriteCommands(link)]);
+  const limits = limitsIn(reply);
   if (limits === null || !isFence(limits)) return;
-  await transact(link, { essential: [WITHHOLD_FULL_SYNC], optional: [['CONFIG', 'REWRITE']] });
+  await transact(link, { essential: [WITHHOLD_FULL_SYNC], optional: rewrite });
 }
 
 interface Settings {

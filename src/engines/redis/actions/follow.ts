@@ -9,6 +9,7 @@ import type { Failure } from '../connection/failure.js';
 import { WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { settingOf } from '../connection/reply.js';
+import { rewriteCommands } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 import type { Command, Transaction } from '../connection/transaction.js';
 
@@ -26,7 +27,7 @@ export interface FollowRequest {
 
 export async function follow(peer: RedisPeer, request: FollowRequest): Promise<ActionResult> {
   const { master, address, keepsClients, isFull = false } = request;
-  const before = await readReport(peer);
+  const [before, rewrite] = await Promise.all([readReport(peer), rewriteCommands(peer.link)]);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (!isFull && isFollowing(before, master)) return { isDone: true, position: before.position };
   if (address === null) return { isDone: false, reason: `cannot follow ${master}, whose address is not confirmed` };
@@ -40,7 +41,7 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
   const change: Transaction = {
     // A promotion gives it a replication ID that the master does not know.
     essential: isFull ? [replicate, ['REPLICAOF', 'NO', 'ONE'], replicate] : [replicate],
-    optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
+    optional: [...withholding, ...rewrite, ...(keepsClients ? [] : KILL_CLIENTS)],
   };
   const [refusal, after] = await changeRole(peer, change, (report) => isFollowing(report, master));
   peer.fullSync?.invalidate();
@@ -48,6 +49,13 @@ export async function follow(peer: RedisPeer, request: FollowRequest): Promise<A
     return { isDone: false, reason: `cannot connect to ${master}, so it replicates through ${former} again` };
   if (isFollowing(after, master) && !(isFull && refusal !== null)) return { isDone: true, position: after.position };
   return { isDone: false, reason: whyNotFollowing(master, refusal?.text) };
+}
+
+/** Its new data owes nothing to the commands that it has rejected, so their count is reset. */
+export async function reinit(peer: RedisPeer, request: Omit<FollowRequest, 'keepsClients'>): Promise<ActionResult> {
+  const result = await follow(peer, { ...request, keepsClients: false, isFull: true });
+  if (result.isDone) await peer.link.call('CONFIG', 'RESETSTAT');
+  return result;
 }
 
 function isFollowing(report: ServerReport | Failure, master: ServerId): report is ServerReport {

@@ -1,20 +1,23 @@
 // Rotates the password of Quorate's user on a Redis server. A user can have several, so both work until the last step.
 
-import { createHash } from 'node:crypto';
 import type { ActionResult } from '../../../../sentinel/index.js';
 import type { PasswordChange } from '../../contract/engine.js';
-import { parseInfo } from '../connection/info.js';
+import { digestOf } from '../audit/likeness.js';
+import { findField, parseInfo } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { isForbidding, refusalText, settingOf, textOf, type ErrorReply, type RedisReply } from '../connection/reply.js';
 import { transact, type Command } from '../connection/transaction.js';
 import { commandsToSet, fenceOver, isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
+import { isMarked } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 
 export interface PasswordRequest extends PasswordChange {
   readonly user: string;
   /** Whether no other action has run on this server since this one was requested. */
   readonly isAlone: () => boolean;
+  /** Sends a request about redis.conf to `quorate-process`. */
+  readonly askAboutFile: (verb: 'startup' | 'deduplicate', file: string) => Promise<string>;
 }
 
 /** Empty if unset. */
@@ -32,12 +35,28 @@ export async function changePassword(peer: RedisPeer, request: PasswordRequest):
   if (step === 'verify') return accepts(next) ? DONE : { isDone: false, reason: 'does not accept the new password' };
   const settings = await readSettings(link);
   if (settings.delay === '') return forbidden('does not permit CONFIG GET; see docs/reference/redis-acl.md');
+  const file = (await isMarked(link))
+    ? (findField(textOf(await link.call('INFO', 'server')), 'config_file') ?? '')
+    : '';
+  const obstacle = file === '' ? null : whyNotSaved(await request.askAboutFile('startup', file), user, file);
+  if (obstacle !== null) return forbidden(obstacle);
   if (step === 'check') return checkRights(link, user);
   const commands = [
     ...changesOf(request, settings, digests),
     ...(settings.aclfile === '' ? [] : [['ACL', 'SAVE'] as const]),
   ];
-  return persist(peer, commands, { ...request, delay: settings.delay });
+  const result = await persist(peer, commands, { ...request, delay: settings.delay });
+  const reply = file === '' ? 'done' : await request.askAboutFile('deduplicate', file);
+  if (reply.startsWith('done')) return result;
+  return { isDone: false, reason: `would not start again: ${file} repeats lines of an included file (${reply})` };
+}
+
+/** Only CONFIG REWRITE can save a password, so the lines that it repeats must be removed afterwards. */
+function whyNotSaved(startup: string, user: string, file: string): string | null {
+  if (!startup.startsWith('done'))
+    return `would not start after a rewrite of ${file}, which cannot be read (${startup})`;
+  if (!startup.split(' ').includes(`user:${Buffer.from(user).toString('hex')}`)) return null;
+  return `would forget the new password at its next restart: move the line of the user ${user} from its included file to ${file}`;
 }
 
 const DONE: ActionResult = { isDone: true, position: null };
@@ -110,10 +129,6 @@ function digestsIn(reply: RedisReply): readonly string[] {
   const fields: readonly unknown[] = reply.kind === 'value' && Array.isArray(reply.value) ? reply.value : [];
   const passwords = fields[fields.indexOf('passwords') + 1];
   return Array.isArray(passwords) ? passwords.map(String) : [];
-}
-
-function digestOf(password: string): string {
-  return createHash('sha256').update(password).digest('hex');
 }
 
 function refused(command: string, reply: ErrorReply): ActionResult {

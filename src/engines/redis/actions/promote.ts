@@ -8,6 +8,7 @@ import { ALLOW_FULL_SYNC, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type ErrorReply } from '../connection/reply.js';
+import { rewriteCommands } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 import type { Transaction, Command } from '../connection/transaction.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
@@ -20,7 +21,11 @@ export interface PromoteRequest extends Omit<PromoteOptions, 'timeoutMs'> {
 
 /** Fence and role change atomically, so no write can slip in between. Clients stay connected and can keep reading. */
 export async function promote(peer: RedisPeer, request: PromoteRequest): Promise<ActionResult> {
-  const [before, limitsReply] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
+  const [before, limitsReply, rewrite] = await Promise.all([
+    readReport(peer),
+    peer.link.call(...READ_LIMITS),
+    rewriteCommands(peer.link),
+  ]);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (before.role === 'master' && request.isReturn === true) return { isDone: true, position: before.position };
   if (before.role === 'master') return fence(peer, request.saveLimits);
@@ -29,7 +34,8 @@ export async function promote(peer: RedisPeer, request: PromoteRequest): Promise
   const former = limitsIn(limitsReply);
   if (former !== null && !isFence(former)) await request.saveLimits?.(former);
   peer.limitsReader.expect('master');
-  const [refusal, after] = await changeRole(peer, changeOf(peer, request, former), ({ role }) => role === 'master');
+  const change = changeOf(peer, request, former, rewrite);
+  const [refusal, after] = await changeRole(peer, change, ({ role }) => role === 'master');
   const result = confirm(after, refusal);
   return !result.isDone && isForbidding(refusal) ? { ...result, isForbidden: true } : result;
 }
@@ -42,11 +48,11 @@ function changeOf(
   { fullSync }: RedisPeer,
   { withholdsFullSyncs }: PromoteRequest,
   former: WriteLimits | null,
+  rewrite: readonly Command[],
 ): Transaction {
   const becomeMaster: Command = ['REPLICAOF', 'NO', 'ONE'];
-  const rewrite: Command = ['CONFIG', 'REWRITE'];
   const allowing = withholdsFullSyncs === true || fullSync?.hasRule === true ? [] : [ALLOW_FULL_SYNC];
-  const keepRole = fullSync === null ? [rewrite] : [WITHHOLD_FULL_SYNC, rewrite, ...allowing];
+  const keepRole = fullSync === null ? rewrite : [WITHHOLD_FULL_SYNC, ...rewrite, ...allowing];
   return { essential: [...commandsToSet(fenceOver(former)), becomeMaster], optional: keepRole };
 }
 

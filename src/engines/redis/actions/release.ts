@@ -13,6 +13,7 @@ import {
   type Settings,
 } from '../limits/found-settings.js';
 import { isFence, limitsIn, READ_LIMITS, type WriteLimits } from '../limits/write-limits.js';
+import { isMarked, setMark } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 
 export interface ReleaseRequest {
@@ -23,7 +24,7 @@ export interface ReleaseRequest {
   readonly own: WriteLimits | null;
   readonly given: WriteLimits | null;
   /** Sends a request about redis.conf to `quorate-process`, which unlike the monitor may read and edit it. */
-  readonly askAboutFile: (verb: 'settings' | 'uninclude', file: string) => Promise<string>;
+  readonly askAboutFile: (verb: 'settings' | 'uninclude' | 'deduplicate', file: string) => Promise<string>;
 }
 
 /** What `quorate-process` has read. */
@@ -60,7 +61,15 @@ export async function release(peer: RedisPeer, request: ReleaseRequest): Promise
   const edited = file.isIncluding ? await request.askAboutFile('uninclude', path) : 'done';
   if (!edited.startsWith('done'))
     return notDone(`would start fenced: ${detailOf(edited)}. Remove the include of redis-managed.conf from ${path}`);
+  const isReadable = (await request.askAboutFile('deduplicate', path)).startsWith('done');
+  if (!isReadable && (await isMarked(link))) return persistUnseen(peer, path, 'an included file cannot be read');
+  await setMark(link, false);
   const rewritten = await link.call('CONFIG', 'REWRITE');
+  const tidied = isReadable ? await request.askAboutFile('deduplicate', path) : 'done';
+  if (!tidied.startsWith('done'))
+    return notDone(
+      `may not start again: ${detailOf(tidied)}. Remove the lines from ${path} that its includes have too`,
+    );
   if (rewritten.kind === 'value') return { isDone: true, warning: null };
   const problem = `cannot rewrite ${path} (${rewritten.text})`;
   return file.isFenced
@@ -72,7 +81,7 @@ const BY_HAND = 'edit it as docs/guides/uninstall.md#by-hand describes';
 
 /** For a server in a container, of another user, or on a host without a monitor. */
 async function persistUnseen({ link }: RedisPeer, path: string, why: string): Promise<ReleaseResult> {
-  const rewritten = path === '' ? null : await link.call('CONFIG', 'REWRITE');
+  const rewritten = path === '' || (await isMarked(link)) ? null : await link.call('CONFIG', 'REWRITE');
   const failure = rewritten?.kind === 'error' ? `, and it cannot rewrite ${path} (${rewritten.text})` : '';
   const warning = `may start fenced: its redis.conf was not checked (${why})${failure}. Before you restart it, ${BY_HAND}`;
   return { isDone: true, warning };

@@ -1,11 +1,18 @@
 // Periodically checks that a Redis server has the settings and permissions that a failover needs.
 
-import type { ServerId, Concern, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
+import {
+  MAX_CONCERNS,
+  type ServerId,
+  type Concern,
+  type ProbeResult,
+  type ServerReport,
+} from '../../../../sentinel/index.js';
 import type { AuditPace } from '../../contract/audit-pace.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';
 import { checkCommands } from './commands.js';
+import type { Comparison, Reading } from './comparison.js';
 import { checkConfigFile } from './config-file.js';
 import type { Finding } from './finding.js';
 import { checkFit, readProfile, type Profiles } from './fit.js';
@@ -23,6 +30,8 @@ export interface AuditOptions extends SessionOptions {
   readonly server: ServerId;
   /** Shared by the servers of a group. */
   readonly profiles: Profiles;
+  /** Null in a watched group, in which Quorate promotes nothing. */
+  readonly comparison: Comparison | null;
 }
 
 /** Applies once to the login and queries, and once to the test write. */
@@ -35,13 +44,21 @@ const TIMEOUT_MS = 2000;
 export async function audit(options: AuditOptions, { triesWrite }: { triesWrite: boolean }): Promise<Audit> {
   const session = createSession(options);
   try {
-    const found = await session.run<Audit>({
+    const { server, comparison } = options;
+    const { reading, setup, access } = await session.run<Audit & { readonly reading?: Reading | undefined }>({
       kind: 'query',
       timeoutMs: TIMEOUT_MS,
-      task: async (peer) => ({ setup: await checkSetup(peer, options), access: [] }),
+      // The other checks leave the connection in a transaction.
+      task: async (peer) => ({
+        reading: await comparison?.read(server, peer),
+        setup: await checkSetup(peer, options),
+        access: [],
+      }),
       otherwise: (failure) => ({ setup: null, access: isOwnFault(failure) ? [] : [refusing(failure)] }),
     });
-    return triesWrite && found.setup !== null ? { ...found, access: await checkWrite(session) } : found;
+    if (setup === null) return { setup, access };
+    const unlike = (reading && (await comparison?.check(server, reading))) ?? [];
+    return { setup: [...setup, ...unlike], access: triesWrite ? await checkWrite(session) : access };
   } finally {
     await session.close();
   }
@@ -123,8 +140,9 @@ export function createAuditor(options: AuditorOptions): (result: ProbeResult) =>
     const found = [...access, ...of.setup];
     of.confirmed = found.filter(({ problem }) => of.latest.some((each) => each.problem === problem));
     of.latest = found;
-    of.isUrgent = access.length > 0 || of.confirmed.length < found.length;
-    of.dueAtMs = timers.nowMs() + (of.isUrgent ? CONFIRM_MS : PERIOD_MS);
+    const isUnsettled = access.length > 0 || of.confirmed.length < found.length;
+    of.isUrgent = isUnsettled || found.some(({ isUnpromotable }) => isUnpromotable);
+    of.dueAtMs = timers.nowMs() + (isUnsettled ? CONFIRM_MS : PERIOD_MS);
   };
   return (result) => {
     if (result.kind !== 'answered') return result;
@@ -137,7 +155,7 @@ export function createAuditor(options: AuditorOptions): (result: ProbeResult) =>
     }
     const confirmed = [...known.confirmed, ...(options.otherFindings?.() ?? [])];
     if (confirmed.length === 0) return result;
-    const concerns = confirmed.map((finding) => concernOf(server, finding, result));
+    const concerns = confirmed.slice(0, MAX_CONCERNS).map((finding) => concernOf(server, finding, result));
     const isUnpromotable = confirmed.some((finding) => finding.isUnpromotable === true);
     const isMisconfigured = result.role === 'replica' && confirmed.some((finding) => finding.isMisconfigured === true);
     const refusal = result.refusal ?? (isMisconfigured ? 'misconfigured' : null);
@@ -151,7 +169,7 @@ interface AuditState {
   dueAtMs: number;
   /** The turn that was reserved when the audit became due. */
   turnAtMs: number | null;
-  /** After a restart, and while a finding may be new or brief. */
+  /** After a restart, and while a finding may be new or brief, or may hold up a failover. */
   isUrgent: boolean;
   /** From the last audit that could log in. */
   setup: readonly Finding[];

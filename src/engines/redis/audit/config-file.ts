@@ -60,7 +60,7 @@ export async function readProcess(pid: number | null): Promise<ServerProcess | n
 }
 
 /** Redis writes a new file into the directory, and renames it. */
-async function whyUnwritable(file: string, { uid, mounts }: ServerProcess): Promise<string | null> {
+export async function whyUnwritable(file: string, { uid, mounts }: ServerProcess): Promise<string | null> {
   const directory = await realpath(dirname(file)).catch(() => dirname(file));
   const mounted = whyMountForbids(join(directory, basename(file)), mounts);
   if (mounted !== null) return mounted;

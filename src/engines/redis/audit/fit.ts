@@ -2,18 +2,13 @@
 // have no effect while it is a replica, so the audits of a group compare what they have read.
 import type { ServerId } from '../../../../sentinel/index.js';
 import { authArguments, type RedisAuth } from '../connection/greeting.js';
-import { findField, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
-import { settingOf, textOf } from '../connection/reply.js';
+import { settingOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
 
 /** The settings read by a server's last audit. */
 export interface Profile {
-  /** `maxmemory`; infinite without a limit. */
-  readonly limitBytes: number;
-  /** Whether it holds more than that, and would evict keys as the master. */
-  readonly wouldEvict: boolean;
   /** The AUTH arguments that it uses for replication; null if it has none, or Quorate's own. */
   readonly login: readonly string[] | null;
   /** The values of `COMPARED`. */
@@ -38,39 +33,26 @@ const COMPARED = [
 /** Unreadable settings count as unset. Quorate's own login is omitted here, because a rotation may retire it later. */
 export async function readProfile(link: RedisLink, auth: RedisAuth): Promise<Profile> {
   const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
-  const [memory, user, password, ...settings] = await Promise.all([
-    link.call('INFO', 'memory'),
+  const [user, password, ...settings] = await Promise.all([
     setting('masteruser'),
     setting('masterauth'),
     ...COMPARED.map(setting),
   ]);
-  const info = textOf(memory);
-  const bytes = (name: string): number => parseWhole(findField(info, name)) ?? 0;
-  const limitBytes = bytes('maxmemory') || Number.POSITIVE_INFINITY;
-  const isOver = bytes('used_memory') - bytes('mem_not_counted_for_evict') > limitBytes;
   const isOwn =
     (user ?? 'default') === (auth.user ?? 'default') &&
     (auth.passwords ?? [auth.password]).some((own) => own === password);
   return {
-    limitBytes,
     settings,
-    wouldEvict: isOver && findField(info, 'maxmemory_policy') !== 'noeviction',
     login: password === null || isOwn ? null : authArguments({ user, password }),
   };
 }
 
-/** A cache whose servers have the same limit is always near it, and evicts no more after a failover than before. */
 export async function checkFit(
   own: Profile,
   others: readonly Profile[],
   options: SessionOptions,
 ): Promise<readonly Finding[]> {
-  const isSmall = own.wouldEvict && others.some(({ limitBytes }) => limitBytes > own.limitBytes);
-  return [
-    ...(isSmall ? [SMALL] : []),
-    ...((await refusesLogin(others, options)) ? [CLOSED] : []),
-    ...differing(own, others),
-  ];
+  return [...((await refusesLogin(others, options)) ? [CLOSED] : []), ...differing(own, others)];
 }
 
 /** Reports the server that disagrees with most of the others. */
@@ -83,12 +65,6 @@ function differing(own: Profile, others: readonly Profile[]): readonly Finding[]
     ? []
     : [{ problem, hint: 'unless that is intended, use CONFIG SET, and edit its redis.conf', isNotice: true }];
 }
-
-const SMALL: Finding = {
-  problem: 'holds more data than its maxmemory allows, so it would evict keys as the master',
-  hint: 'give it the maxmemory of the other servers, with CONFIG SET and in its redis.conf',
-  isMisconfigured: true,
-};
 
 const CLOSED: Finding = {
   problem: 'refuses the masteruser and masterauth of another server, which could not replicate from it',

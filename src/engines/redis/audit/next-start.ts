@@ -13,6 +13,7 @@ import { textOf } from '../connection/reply.js';
 import { settingsIn, type Settings } from '../limits/found-settings.js';
 import { FENCE_REPLICAS, LAG_SECONDS } from '../limits/write-limits.js';
 import { DELAY, FOR_EVER } from '../session/full-sync.js';
+import { isMarked, setMark } from '../session/rewrite.js';
 import type { Finding } from './finding.js';
 
 /** The monitor may not read redis.conf, so `quorate-process` does. The groups of a monitor share one. */
@@ -54,14 +55,21 @@ export class NextStart {
   #turnAtMs: number | null = null;
   #running: Promise<void> | null = null;
   #isClosed = false;
+  /** Whether the server does not rewrite its file, so that only a check saves its role. */
+  #isMarked = false;
+  #master: ServerId | null = null;
 
   constructor(options: NextStartOptions) {
     this.#options = options;
   }
 
   /** Call with every report. Starts a check in the background if one is due. */
-  note(link: RedisLink, { instance }: ServerReport): void {
+  note(link: RedisLink, { instance, upstream }: ServerReport): void {
     const nowMs = this.#options.timers.nowMs();
+    if (this.#isMarked && this.#running === null && this.#master !== (upstream?.master ?? null)) {
+      this.#master = upstream?.master ?? null;
+      [this.#dueAtMs, this.#turnAtMs] = [nowMs, this.#options.inspector().pace.reserve(nowMs, true)];
+    }
     if (this.#isClosed || this.#running !== null || nowMs < this.#dueAtMs) return;
     this.#turnAtMs ??= this.#options.inspector().pace.reserve(nowMs, false);
     if (nowMs < this.#turnAtMs) return;
@@ -83,13 +91,18 @@ export class NextStart {
     const reply = file === '' ? '' : await this.#ask('startup', file);
     const values = settingsIn(reply);
     this.isFenced = reply.startsWith('done') && missingFence(values).length === 0;
+    const flags = reply.split(' ');
+    if (isLed() && !this.#isClosed && flags.includes('defining')) await setMark(link, true);
+    this.#isMarked = await isMarked(link);
     if (!reply.startsWith('done')) {
       this.#dueAtMs = timers.nowMs() + INTERVAL_MS.unreadable;
-      return [];
+      return this.#isMarked && isLed() ? [unsavedRole(file)] : [];
     }
-    const others = reply.split(' ').includes('missing') ? [missingInclude(file)] : [];
-    // The role is read after the file. A later change of role rewrites the file, which cancels the repair.
-    const role = values['replicaof'] === undefined ? null : await readRole(link);
+    if (flags.includes('repeated')) return this.#deduplicate(file);
+    const others = flags.includes('missing') ? [missingInclude(file)] : [];
+    // The role is read after the file. A later change of role cancels the repair by a rewrite, or gets its own.
+    const namesMaster = (values['replicaof'] ?? 'no,one') !== 'no,one';
+    const role = !namesMaster && !this.#isMarked ? null : await readRole(link);
     const flaws = flawsOf(values, { role, isLed: isLed(), dropsSavePoints: this.#process.dropsSavePoints });
     if (flaws.length === 0) return others;
     if (!isLed()) return [unrepaired(file, flaws), ...others];
@@ -106,6 +119,14 @@ export class NextStart {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
+  }
+
+  /** After a CONFIG REWRITE by the operator, or before the server had its mark. */
+  async #deduplicate(file: string): Promise<readonly Finding[]> {
+    const { server, isLed, log } = this.#options;
+    if (!isLed() || this.#isClosed || (await this.#ask('deduplicate', file)) !== 'done') return [repeatedLines(file)];
+    log?.info({ server, file, removed: 'the lines that an included file has too' }, 'repaired the configuration file');
+    return [];
   }
 
   async #fileOf(link: RedisLink, instance: string): Promise<string> {
@@ -154,7 +175,7 @@ interface Circumstances {
 /** A server that starts as a replica serves no full sync until it has its master's data, so it need not withhold any. */
 function flawsOf(values: Settings, { role, isLed, dropsSavePoints }: Circumstances): readonly Flaw[] {
   const named = values['replicaof']?.replace(',', ' ') ?? NO_MASTER;
-  const isOld = named !== NO_MASTER && role !== null && named !== role;
+  const isOld = role !== null && named !== role;
   const startsAsMaster = (isOld ? role : named) === NO_MASTER;
   const unless = (name: string, value: string | number, byDefault = '') =>
     (values[name] ?? byDefault) === String(value) ? [] : [`${name} ${value}`];
@@ -165,7 +186,10 @@ function flawsOf(values: Settings, { role, isLed, dropsSavePoints }: Circumstanc
   ];
   const points = dropsSavePoints ? values['save']?.replaceAll(',', ' ') : undefined;
   return [
-    { effect: `restart in an old role, as a replica of ${named}`, lines: isOld ? [`replicaof ${role}`] : [] },
+    {
+      effect: `restart in an old role, as a ${named === NO_MASTER ? 'master' : `replica of ${named}`}`,
+      lines: isOld ? [`replicaof ${role}`] : [],
+    },
     { effect: 'restart unfenced', lines: isLed ? missingFence(values) : [] },
     { effect: 'overwrite its replicas after a restart', lines: isLed && startsAsMaster ? withholding : [] },
     { effect: 'forget save points', lines: isLed && points !== undefined ? ['save ""', `save ${points}`] : [] },
@@ -193,6 +217,21 @@ function missingInclude(file: string): Finding {
     word: 'misconfigured',
     problem: `would not start again: ${file} includes a file that does not exist`,
     hint: 'restore that file, or remove the include',
+  };
+}
+
+function repeatedLines(file: string): Finding {
+  return {
+    word: 'misconfigured',
+    problem: `would not start again: ${file} repeats a user or loadmodule line of an included file`,
+    hint: 'remove one of the two lines. CONFIG REWRITE causes this',
+  };
+}
+
+function unsavedRole(file: string): Finding {
+  return {
+    problem: `forgets a new role when it restarts: CONFIG REWRITE would break ${file}, and quorate-process cannot read it`,
+    hint: 'run ts check config on its host',
   };
 }
 

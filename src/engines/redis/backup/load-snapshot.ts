@@ -16,6 +16,7 @@ import { follow } from '../actions/follow.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { readReport } from '../session/probe.js';
+import { rewriteCommands } from '../session/rewrite.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';
 
 const LOOPBACK = '127.0.0.1';
@@ -45,8 +46,9 @@ export async function loadSnapshot(access: SessionOptions, file: string, control
     if (!result.isDone) throw new Error(`the server ${result.reason}`);
   };
   const requireTls = async ({ link }: RedisPeer): Promise<ActionResult> => {
-    if (tls !== null)
-      await Promise.all([link.call('CONFIG', 'SET', 'tls-replication', 'yes'), link.call('CONFIG', 'REWRITE')]);
+    const commands =
+      tls === null ? [] : [['CONFIG', 'SET', 'tls-replication', 'yes'] as const, ...(await rewriteCommands(link))];
+    await Promise.all(commands.map(([command, ...args]) => link.call(command, ...args)));
     return { isDone: true, position: null };
   };
   const offer: Offer = {

@@ -24,6 +24,10 @@ const NEEDS: readonly (readonly [rule: string, command: Command, isOptional?: tr
   ['+config|get', ['CONFIG', 'GET', 'none']],
   ['+config|set', ['CONFIG', 'SET', 'none', 'none']],
   ['+config|rewrite', ['CONFIG', 'REWRITE']],
+  ['+config|resetstat', ['CONFIG', 'RESETSTAT'], true],
+  ['+acl|users', ['ACL', 'USERS'], true],
+  ['+acl|list', ['ACL', 'LIST'], true],
+  ['+command|info', ['COMMAND', 'INFO', 'none'], true],
   // PSYNC cannot be queued.
   ['+psync +replconf', ['REPLCONF', 'none', 'none']],
   ['+script|kill', ['SCRIPT', 'KILL'], true],

@@ -40,7 +40,7 @@ describe('advice on a Redis server', () => {
       (await attach(serverId(id), { auth: { user: null, password } }).advise?.(TIMEOUT_MS))?.[0];
     const locked = await freshRedis();
     await locked.cli('CONFIG', 'SET', 'requirepass', 'secret');
-    expect((await advise(`${freshHost()}:6379`))?.hint).to.include('add bind * -::* to its redis.conf');
+    expect((await advise(`${freshHost()}:6379`))?.hint).to.include('add its host address to bind in its redis.conf');
     const refused = await advise(locked.id);
     expect(refused?.problem).to.match(/^requires a password: set groups\[\]\.auth/);
     expect(refused?.hint).to.equal('set its password in groups[].auth');

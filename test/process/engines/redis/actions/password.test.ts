@@ -7,6 +7,8 @@ import { freshRedis } from '../../../../kit/servers/redis-server.js';
 import { closeAll } from '../redis-bed.js';
 import { useTempDirectory } from '../../../../kit/temp-directory.js';
 
+const MARK = 'proc-title-template "{title} {listen-addr} (no CONFIG REWRITE)"';
+
 describe('a change of the password on a Redis server', () => {
   const at = useTempDirectory();
   afterEach(closeAll);
@@ -32,6 +34,26 @@ describe('a change of the password on a Redis server', () => {
     );
     expect(replies.map((reply) => reply === 'OK')).to.deep.equal([false, true, true]);
     expect(await redis.cli('CONFIG', 'GET', 'masterauth')).to.equal('masterauth\nold');
+  });
+
+  it('leaves a server that starts, as does a release, if an included file has another user', async () => {
+    writeFileSync(at('users.conf'), 'user app on >secret ~* +@all\n');
+    const { redis, server } = await start([MARK, 'user quorate on >old ~* +@all', `include ${at('users.c*')}`]);
+    for (const step of ['check', 'add', 'prefer', 'verify', 'finish'] as const) done(await take(server, step));
+    await redis.restart();
+    expect([await redis.cli('AUTH', 'quorate', 'new'), await redis.cli('AUTH', 'app', 'secret')]).to.eql(['OK', 'OK']);
+    const released = await attach(redis.id, { hasLeases: true }).release?.({ mayUnfence: true, timeoutMs: TIMEOUT_MS });
+    expect(released).to.deep.equal({ isDone: true, warning: null });
+    await redis.restart();
+    expect(await redis.cli('CONFIG', 'GET', 'proc-title-template')).not.to.include('REWRITE');
+  });
+
+  it('is refused beforehand if an included file would bring the old password back', async () => {
+    writeFileSync(at('users.conf'), 'user quorate on >old ~* +@all\n');
+    const { server } = await start([MARK, `include ${at('users.conf')}`]);
+    expect(await take(server, 'check'))
+      .to.have.property('reason')
+      .that.includes('move the line of the user quorate');
   });
 
   for (const [rules, reason] of [

@@ -5,7 +5,7 @@ import type { ServerReport } from '../../../../../sentinel/index.js';
 import { whyMountForbids } from '../../../../../src/engines/redis/audit/config-file.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
 import { answered } from '../../../../kit/contract/engine-contract.js';
-import { freshRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { freshRedis, freshReplica, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { TIMEOUT_MS, attach, attacher } from '../../../../kit/servers/redis-engine.js';
 import { closeAll } from '../redis-bed.js';
@@ -38,6 +38,8 @@ describe('the audit of a Redis server', () => {
     };
   }
   const isConcerned = ({ concerns }: ServerReport) => concerns !== undefined;
+  const isUnfit = ({ isUnpromotable }: ServerReport) => isUnpromotable === true;
+  const textOf = ({ concerns = [] }: ServerReport) => concerns.map(({ text }) => text).join('\n');
 
   for (const [line, problem] of [
     ['rename-command CONFIG ""', 'run CONFIG GET, CONFIG SET, CONFIG REWRITE: it cannot be promoted'],
@@ -69,16 +71,67 @@ describe('the audit of a Redis server', () => {
     expect((await until((each) => !isConcerned(each))).isUnpromotable).to.equal(undefined);
   });
 
-  it('shows a replica as misconfigured while it would evict keys that a larger server keeps', async () => {
+  it('shows a replica as not promotable while it would evict keys that its master keeps', async () => {
     const [replica, other] = await Promise.all([
       freshRedis('replicaof 127.0.0.1 1', 'maxmemory 100kb', 'maxmemory-policy allkeys-lru'),
       freshRedis(),
     ]);
     const until = watch(replica, other);
-    const { concerns, refusal } = await until(isConcerned);
-    expect([concerns?.[0]?.word, refusal === null]).to.deep.equal(['misconfigured', false]);
-    await other.cli('CONFIG', 'SET', 'maxmemory', '100kb');
+    expect(textOf(await until(isUnfit))).to.include('would evict keys');
+    await other.cli('CONFIG', 'SET', 'maxmemory', '100kb', 'maxmemory-policy', 'allkeys-lru');
     await until((report) => !isConcerned(report));
+  });
+
+  it('names all that a replica lacks of its master, without a password hash, and accepts one that has more', async () => {
+    const users = ['a on >one ~* +@all', 'b on >one >two ~* +@all', 'c on >one ~* +@read +set', 'unused off'];
+    const master = await freshRedis('databases 32', ...users.map((user) => `user ${user}`));
+    const lesser = ['user b on >one ~* +@all', 'user c on >one ~* +@read', 'rename-command FLUSHALL ""'];
+    const problemsAs = async (...lines: string[]) => {
+      const attachInGroup = attacher({ hasLeases: true });
+      const [toMaster, toReplica] = [master, await freshReplica(master, ...lines)].map(({ id }) => attachInGroup(id));
+      await toMaster?.advise?.(TIMEOUT_MS);
+      const advice = (await toReplica?.advise?.(TIMEOUT_MS)) ?? [];
+      return advice.map(({ problem }) => problem).filter((problem) => problem.includes('master'));
+    };
+    expect(await problemsAs(...lesser)).to.deep.equal([
+      "lacks the master's user a",
+      'refuses a password that the master accepts for the user b',
+      'has other rights than the master for the user c',
+      'has databases 16, and the master 32',
+      'does not know FLUSHALL, unlike the master',
+    ]);
+    const greater = ['a', 'b', 'c', 'd'].map((name) => `user ${name} on >one >two >three ~* +@all`);
+    expect(await problemsAs('databases 64', ...greater)).to.deep.equal([]);
+    expect(await problemsAs('databases 32', 'user default on nopass ~* &* +@all -acl')).to.deep.equal([
+      'cannot be compared with the master, because one of them does not let Quorate run ACL USERS and ACL LIST',
+    ]);
+  });
+
+  it('lets a change of a user reach a replica after the master has failed, and then holds nothing against it', async () => {
+    const master = await freshRedis('user app on >old ~* +@all');
+    const replica = await freshReplica(master, 'user app on >old ~* +@all');
+    await master.cli('ACL', 'SETUSER', 'app', '>new');
+    const until = watch(replica, master);
+    await until(isUnfit);
+    await master.kill('SIGKILL');
+    await replica.cli('ACL', 'SETUSER', 'app', '>new');
+    await until((report) => !isUnfit(report));
+  });
+
+  it('shows a replica that has rejected a write as not promotable, also after a restart, until a reinit', async () => {
+    const master = await freshRedis();
+    const replica = await freshReplica(master, 'rename-command INCR ""');
+    await master.cli('SET', 'linked', 'yes');
+    await replica.waitForValue('linked', 'yes');
+    await master.cli('INCR', 'counter');
+    const until = watch(replica, master);
+    expect(textOf(await until(isUnfit))).to.include(`ts reinit ${replica.id}`);
+    await replica.restart();
+    await until(isUnfit);
+    const control = { signal: new AbortController().signal, onPercent: () => undefined };
+    await attach(replica.id).runJob?.({ kind: 'reinit', master: master.id, force: true }, control);
+    await until((report) => !isUnfit(report));
+    await replica.waitForValue('counter', '1');
   });
 
   it('shows a replica as misconfigured while the others could not log in to it', async () => {
