@@ -96,14 +96,14 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await expectRefusal(1, ['setup'], /not confirmed.*\n.*--yes/);
   });
 
-  it('undoes everything if Redis cannot rewrite its configuration', async () => {
+  it('changes nothing if Redis would not find its configuration again', async () => {
     // Redis remembers the path of its file, and root could write any other.
     const { dir } = site.server(5);
     renameSync(dir, `${dir}.moved`);
     const host = [...config(5), '--address', site.address(5)];
     const words = ['setup', '--yes', '--server-config', `${dir}.moved/redis.conf`, ...host];
     const { code, stderr } = await ts(...words).finally(() => renameSync(`${dir}.moved`, dir));
-    expect(stderr).to.match(/CONFIG REWRITE.*\[E_SETUP]\nNothing was changed\. The server must be able to rewrite/);
+    expect(stderr).to.match(/was started with .*, and not with .*\[E_SETUP]\nNothing was changed\./);
     expect([code, existsSync(etc(5)), await site.server(5).cli('PING')]).to.deep.equal([1, false, 'PONG']);
     expect(readdirSync(dir).toSorted()).to.deep.equal(['redis.conf', 'redis.log']);
   });

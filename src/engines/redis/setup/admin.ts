@@ -51,6 +51,11 @@ export async function administer<T>(
   }
 }
 
+/** As the default user, first without a password. */
+export function loginsWith(passwords: readonly (string | null)[]): readonly RedisAuth[] {
+  return [...new Set([null, ...passwords])].map((password) => ({ user: null, password }));
+}
+
 export class LoginRefused extends Error {
   constructor() {
     super('it does not accept the password');

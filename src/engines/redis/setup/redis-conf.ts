@@ -1,10 +1,9 @@
 // Reads from a redis.conf what it takes to connect to its server.
 
-import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { splitWords } from '../../../net/resp-codec/words.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { Target } from './admin.js';
+import { lastNamed, readDirectives, type Directive } from './directives.js';
 
 export interface RedisConf {
   readonly file: string;
@@ -14,6 +13,7 @@ export interface RedisConf {
   readonly tls: TlsDirectives | null;
   readonly password: string | null;
   readonly includes: readonly string[];
+  readonly directives: readonly Directive[];
 }
 
 export interface TlsDirectives {
@@ -22,9 +22,6 @@ export interface TlsDirectives {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** Where the packages of Debian and Red Hat put the file. */
-export const USUAL_FILES = ['/etc/redis/redis.conf', '/etc/valkey/valkey.conf', '/etc/redis.conf'];
-
 const WILDCARDS: Readonly<Record<string, string>> = {
   '*': '127.0.0.1',
   '0.0.0.0': '127.0.0.1',
@@ -32,10 +29,9 @@ const WILDCARDS: Readonly<Record<string, string>> = {
   '::': '::1',
 };
 
-/** The last value of a directive applies. Patterns in `include` are not expanded. */
 export function readRedisConf(file: string): RedisConf {
-  const directives = directivesOf(file, []);
-  const valueOf = (wanted: string) => directives.findLast(([name]) => name === wanted)?.[1];
+  const directives = readDirectives(file);
+  const valueOf = (wanted: string) => lastNamed(directives, wanted)?.args[0];
   const bound = (valueOf('bind') ?? '*').replace(/^-/, '');
   const [plainPort, tlsPort] = [Number(valueOf('port') ?? 6379), Number(valueOf('tls-port') ?? 0)];
   const found = tlsOf(valueOf, resolve(dirname(file), valueOf('dir') ?? ''));
@@ -45,7 +41,8 @@ export function readRedisConf(file: string): RedisConf {
     address: { host: WILDCARDS[bound] ?? canonicalHost(bound) ?? bound, port: tls === null ? plainPort : tlsPort },
     tls,
     password: valueOf('requirepass') || null,
-    includes: directives.flatMap(([name, path = '']) => (name === 'include' ? path : [])),
+    includes: directives.flatMap(({ name, args: [path = ''] }) => (name === 'include' ? path : [])),
+    directives,
   };
 }
 
@@ -61,16 +58,4 @@ function tlsOf(valueOf: (name: string) => string | undefined, directory: string)
     return path ? [[key, resolve(directory, path)] as const] : [];
   });
   return { isReplicating: isOn('tls-replication', 'no'), files: Object.fromEntries(files) };
-}
-
-function directivesOf(file: string, parents: readonly string[]): readonly (readonly string[])[] {
-  if (parents.includes(file) || !existsSync(file)) return [];
-  return readFileSync(file, 'utf8')
-    .split('\n')
-    .flatMap((line) => {
-      const [name = '#', ...args] = splitWords(line) ?? [];
-      if (name.startsWith('#')) return [];
-      const directive = [name.toLowerCase(), ...args];
-      return [directive, ...(directive[0] === 'include' ? directivesOf(args[0] ?? '', [...parents, file]) : [])];
-    });
 }

@@ -11,9 +11,12 @@ import { renamedIn } from '../connection/renamed.js';
 import { textOf } from '../connection/reply.js';
 import { prepareTls } from '../connection/socket.js';
 import { administer, type Target } from './admin.js';
+import { findBypass, refusal } from './local-server.js';
 import { readRedisConf } from './redis-conf.js';
 import { missingRights, type MissingRights } from './rights.js';
-import { findBypass, planAdoption } from './setup.js';
+import { planAdoption } from './setup.js';
+
+export { refusal };
 
 type Group = EngineSettings & { readonly name: string };
 
@@ -87,7 +90,7 @@ function requireRights({ name, auth }: Group, servers: readonly ExaminedServer[]
   const [user, rules] = [auth?.user ?? 'default', new Set(lacking.flatMap(({ missing }) => missing.rules))];
   throw refusal(
     `the user ${user} lacks rights that Quorate needs, on ${lacking.map(({ server }) => server).join(', ')}`,
-    `Run this on each of these servers, save it with CONFIG REWRITE or ACL SAVE, and repeat the command:\n  ACL SETUSER ${user} ${[...rules].join(' ')}`,
+    `Run this on each of these servers, save it with ACL SAVE or in the user's line of redis.conf, and repeat the command:\n  ACL SETUSER ${user} ${[...rules].join(' ')}`,
   );
 }
 
@@ -135,8 +138,4 @@ function targetOf({ tls, engineKeys }: Group, server: string): Target {
 
 function loginOf({ auth }: Group): RedisAuth {
   return { user: auth?.user ?? null, password: auth?.password ?? null };
-}
-
-export function refusal(message: string, remedy: string): AppError {
-  return new AppError('E_SETUP', message, { hint: `Nothing was changed. ${remedy}` });
 }

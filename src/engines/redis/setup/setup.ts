@@ -1,66 +1,49 @@
-// Prepares the local Redis or Valkey server for a cluster. Every setting is changed at run time and saved by the server
-// itself, so it is not restarted, and keeps its data even without persistence.
+// Plans the preparation of the local Redis or Valkey server for a cluster.
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { isHostName, splitAddress } from '../../../platform/endpoint/host-port.js';
-import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
-import { AppError, errorMessage } from '../../../platform/errors.js';
-import { packageFile } from '../../../platform/files/package-file.js';
-import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
-import {
-  COPY_SUFFIX,
-  copyLargeFile,
-  copySteps,
-  remove,
-  restore,
-  stepsAs,
-  unusedPath,
-  writeSteps,
-  type Step,
-} from '../../../platform/files/steps.js';
+import { statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { isHostName, joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { AppError } from '../../../platform/errors.js';
+import { COPY_SUFFIX, copyLargeFile, remove, stepsAs, unusedPath, type Step } from '../../../platform/files/steps.js';
 import { countText } from '../../../platform/values/measure-text.js';
 import {
   REPLACE_DATA_HINT,
-  type Bypass,
   type EngineSetup,
   type FoundServer,
   type MasterRequest,
   type Preparation,
   type ReplicaRequest,
-  type ServerProcess,
 } from '../../contract/setup.js';
-import { readProcess } from '../audit/config-file.js';
-import { bypassIn, readPath } from '../audit/listeners.js';
+import { blindSpots, differences, digestOf, readLikeness, type Likeness } from '../audit/likeness.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
-import { settingOf, textOf } from '../connection/reply.js';
+import { textOf } from '../connection/reply.js';
+import { prepareTls } from '../connection/socket.js';
 import { FENCE_REPLICAS } from '../limits/write-limits.js';
-import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
-import { administer, LoginRefused, type Call, type Target } from './admin.js';
-import { readRedisConf, USUAL_FILES, type RedisConf } from './redis-conf.js';
+import { DELAY } from '../session/full-sync.js';
+import { administer, loginsWith } from './admin.js';
+import { MANAGED_NAME, planConfiguration, type Change } from './configure.js';
+import { findInstances } from './instances.js';
+import { exposedBy, planListening, type Listening } from './listening.js';
+import { inspect, refusal, type Inspected, type Local } from './local-server.js';
+import type { RedisConf } from './redis-conf.js';
 import { isVerifiable, localTarget, pemsOf } from './tls.js';
 
 export const redisSetup: EngineSetup = {
   async find({ configFiles }) {
-    const files =
-      configFiles.length === 0 ? USUAL_FILES : configFiles.filter((file) => !/postgres/.test(basename(file)));
-    const found = files
-      .filter((file) => existsSync(file))
-      .map(readRedisConf)
-      .map(async (conf) => (conf.address.port === 0 || (await whyUnreachable(conf.address)) !== null ? [] : conf));
-    // Redis and Valkey may both be installed, but only one of them can have the port.
-    const running = (await Promise.all(found)).flat();
-    return (await Promise.all(running.map(async (conf) => ((await isForeign(conf)) ? [] : foundServer(conf))))).flat();
+    const files = configFiles.length === 0 ? null : configFiles.filter((file) => !/postgres/.test(basename(file)));
+    return (await findInstances(files)).map(({ port, conf }) =>
+      conf === null ? unknownServer(port) : foundServer(conf),
+    );
   },
 };
 
-async function isForeign(conf: RedisConf): Promise<boolean> {
-  const read = async (call: Call) => parseInfo(textOf(await call('INFO', 'server'))).get('config_file');
-  const ask = async () => administer(localTarget(conf), loginsWith([conf.password]), read);
-  const file = await ask().catch(() => conf.file);
-  return file !== conf.file && USUAL_FILES.includes(file ?? '');
+function unknownServer(port: number): FoundServer {
+  const title = `Redis on port ${port}`;
+  const remedy = 'Name the file of each server that is to be supervised with --server-config.';
+  const refuse = () => Promise.reject(refusal(`cannot find the configuration file of ${title}`, remedy));
+  return { title, port, keys: {}, planMaster: refuse, planReplica: refuse };
 }
 
 function foundServer(conf: RedisConf): FoundServer {
@@ -80,23 +63,8 @@ function foundServer(conf: RedisConf): FoundServer {
 function localOf(conf: RedisConf, title: string): Local {
   if (conf.tls?.isReplicating !== false) return { conf: { ...conf, address: localTarget(conf) }, title };
   throw new AppError('E_SETUP', `${title} accepts only TLS, but would replicate without it`, {
-    hint: 'Nothing was changed. Run CONFIG SET tls-replication yes and CONFIG REWRITE on it, and repeat the command.',
+    hint: 'Nothing was changed. Run CONFIG SET tls-replication yes on it, add that setting to its redis.conf, and repeat the command.',
   });
-}
-
-interface Local {
-  readonly conf: RedisConf;
-  readonly title: string;
-}
-
-interface Inspected extends Local {
-  readonly login: RedisAuth;
-  readonly info: InfoFields;
-  readonly settings: ReadonlyMap<string, string>;
-  /** Whether it listens on the address by which the other hosts know this one. */
-  readonly isListening: boolean;
-  readonly process: ServerProcess | null;
-  readonly bypass: Bypass | undefined;
 }
 
 async function planMaster(local: Local, request: MasterRequest): ReturnType<FoundServer['planMaster']> {
@@ -107,12 +75,27 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
       hint: 'Nothing was changed. Run this command on the host of the master, and then join this host.',
     });
   }
-  // Its remote clients would be locked out.
-  const password = server.login.password ?? (isOpen(server) ? null : request.newPassword);
+  const listening = await planListening(server, { ...request, servers: [] });
+  const replicas = replicasOf(server);
+  // Its remote clients would be locked out, and its replicas as soon as they reconnect.
+  const password = server.login.password ?? (isOpen(server, listening) || replicas !== '' ? null : request.newPassword);
+  const wanted = { user: null, password };
+  const changes = changesFor(server, wanted, { ...listening, address: request.address });
+  const restored = ['min-replicas-to-write', 'min-replicas-max-lag', DELAY];
+  const { steps, checks } = await planConfiguration(server, {
+    wanted,
+    changes,
+    restored,
+    directory: request.directory,
+  });
+  const ofPassword = password === null ? ', so it gets no password' : '';
+  const ofReplicas = `Check: ${local.title} has the replicas ${replicas}. They keep replicating${ofPassword}. Join their hosts before a failover, or they stay with this server`;
   return {
     password,
-    steps: configureSteps(server, { user: null, password }, request),
+    steps,
     later: [],
+    checks: [...checks, ...(replicas === '' ? [] : [ofReplicas])],
+    exposed: exposedBy(server, changes),
     process: server.process,
     bypass: server.bypass,
   };
@@ -126,7 +109,8 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
   // Users and their permissions are the operator's to define.
   const conf = { ...local.conf, address: { ...local.conf.address, renamed: renamedIn(request.group.engineKeys) } };
   const server = await inspect({ ...local, conf }, wanted.user === null ? logins : [wanted], request.address);
-  if (wanted.password === null && !isOpen(server)) {
+  const listening = await planListening(server, { ...request, servers });
+  if (wanted.password === null && !isOpen(server, listening)) {
     throw new AppError(
       'E_SETUP',
       `the group has no password, and ${local.title} does not accept the other hosts without one`,
@@ -136,24 +120,74 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     );
   }
   const keys = [...server.info].reduce((sum, [name, value]) => sum + (/^db\d+$/.test(name) ? keysIn(value) : 0), 0);
-  const isMember = servers.some((each) => isFollowing(server.info, each));
+  const master = await readMaster(server, request);
+  // It may know its master by another name, or on another network.
+  const isLinked = server.info.get('role') === 'slave' && server.info.get('master_replid') === master?.lineage;
+  const isMember = isLinked || servers.some((each) => isFollowing(server.info, each));
   const hasOtherData = keys > 0 && !isMember;
   if (hasOtherData && !request.replacesData) {
     const message = `${local.title} has ${countText(keys, 'key')}, which the master's data would replace`;
     throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
   }
+  const changes = [
+    ...changesFor(server, wanted, { ...listening, address: request.address }),
+    ...(keys === 0 && !isMember ? fenceOf(server) : []),
+  ];
+  requireReplicasKept(server, changes);
+  const { steps, checks } = await planConfiguration(server, { wanted, changes, directory: request.directory });
+  const saving = hasOtherData ? stepsAs(statSync(server.settings.get('dir') ?? ''), () => [snapshotStep(server)]) : [];
   return {
-    steps: [
-      ...(hasOtherData ? stepsAs(statSync(server.settings.get('dir') ?? ''), () => [snapshotStep(server)]) : []),
-      ...configureSteps(server, wanted, request, (changes) => [
-        ...changes,
-        ...(keys === 0 && !isMember ? fenceOf(server) : []),
-      ]),
-    ],
+    steps: [...saving, ...steps],
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
+    checks: [...checks, ...comparisonOf(server, master?.likeness, wanted)],
+    exposed: exposedBy(server, changes),
     process: server.process,
     bypass: server.bypass,
   };
+}
+
+/** Null if no server of the group responds as a master. */
+async function readMaster({ conf }: Inspected, { group: { servers, auth, tls }, address }: ReplicaRequest) {
+  const prepared = tls && prepareTls({ ...pemsOf(conf), ca: tls.ca, rejectUnauthorized: tls.isVerified });
+  const login = { user: auth?.user ?? null, password: auth?.password ?? null };
+  const read = (server: string) =>
+    administer({ ...conf.address, ...splitAddress(server), tls: prepared }, [login], async (call, _, link) => {
+      const info = parseInfo(textOf(await call('INFO', 'replication')));
+      const replicas = Number(info.get('connected_slaves'));
+      if (info.get('role') !== 'master') return [];
+      return [{ replicas, lineage: info.get('master_replid'), likeness: await readLikeness(link) }];
+    }).catch(() => []);
+  const others = servers.filter((server) => splitAddress(server).host !== address);
+  // A server that is joining at the same time is still a master, but has no replicas.
+  return (await Promise.all(others.map(read))).flat().toSorted((a, b) => b.replicas - a.replicas)[0] ?? null;
+}
+
+/** The password of Quorate's own user is about to be set. */
+function comparisonOf({ title, likeness }: Inspected, master: Likeness | undefined, wanted: RedisAuth): string[] {
+  if (master === undefined) return [];
+  const digests = new Set(wanted.password === null ? [] : [digestOf(wanted.password)]);
+  const login = { user: wanted.user ?? 'default', digests };
+  return [
+    ...differences(likeness, master, login).map(
+      ({ problem, hint }) => `Check: ${title} will be not promotable, because it ${problem}; ${hint}`,
+    ),
+    ...blindSpots(likeness, master, login).map(({ problem, hint }) => `Check: ${title} ${problem}; ${hint}`),
+  ];
+}
+
+/** The addresses of the replicas that are connected to it; empty if there are none. */
+function replicasOf({ info }: Inspected): string {
+  const replicas = [...info].flatMap(([name, value]) => (/^slave\d+$/.test(name) ? [parsePairs(value)] : []));
+  return replicas.map((each) => joinAddress(each.get('ip') ?? '', each.get('port') ?? '')).join(', ');
+}
+
+function requireReplicasKept(server: Inspected, changes: readonly Change[]): void {
+  const replicas = replicasOf(server);
+  if (replicas === '' || !changes.some(({ name }) => name === 'requirepass')) return;
+  throw refusal(
+    `${server.title} needs the group's password, which would lock out its own replicas ${replicas}`,
+    "Set the group's password as masterauth on them, and as requirepass on this server. Then repeat the command.",
+  );
 }
 
 async function requireSameTls({ conf, title }: Local, { group: { tls }, address }: ReplicaRequest): Promise<void> {
@@ -173,14 +207,14 @@ async function requireSameTls({ conf, title }: Local, { group: { tls }, address 
 export async function planAdoption(conf: RedisConf, login: RedisAuth, directory: string): Promise<Preparation> {
   const { host: address } = conf.address;
   const server = await inspect({ conf, title: foundServer(conf).title }, [login], address);
-  const steps = configureSteps(server, login, { address, directory }, (changes) =>
-    changes.filter(({ name }) => name.startsWith('repl-')),
-  );
-  return { steps, later: [], process: server.process, bypass: server.bypass };
+  const bind = server.settings.get('bind') ?? '';
+  const changes = changesFor(server, login, { address, bind }).filter(({ name }) => name.startsWith('repl-'));
+  const planned = await planConfiguration(server, { wanted: login, changes, directory });
+  return { ...planned, later: [], process: server.process, bypass: server.bypass };
 }
 
-/** Whether the operator lets remote clients in without a password. Quorate never makes that so. */
-function isOpen({ login, isListening, settings }: Inspected): boolean {
+/** Whether the operator lets remote clients in without a password. */
+function isOpen({ login, settings }: Inspected, { isListening }: Listening): boolean {
   return login.password === null && isListening && settings.get('protected-mode') === 'no';
 }
 
@@ -193,68 +227,6 @@ function isFollowing(info: InfoFields, server: string): boolean {
   return info.get('master_host') === host && info.get('master_port') === String(port);
 }
 
-function loginsWith(passwords: readonly (string | null)[]): readonly RedisAuth[] {
-  return [...new Set([null, ...passwords])].map((password) => ({ user: null, password }));
-}
-
-const READ_SETTINGS = [
-  'aclfile',
-  'bind',
-  'dbfilename',
-  'dir',
-  'masterauth',
-  'min-replicas-to-write',
-  'protected-mode',
-  'repl-backlog-ttl',
-  'repl-diskless-sync',
-  DELAY,
-  'replica-announce-ip',
-];
-
-async function inspect(local: Local, logins: readonly RedisAuth[], address: string): Promise<Inspected> {
-  const isListening = (await whyUnreachable({ host: address, port: local.conf.address.port })) === null;
-  const read = async (call: Call, login: RedisAuth): Promise<Inspected> => {
-    const settingNamed = async (name: string) => [name, settingOf(await call('CONFIG', 'GET', name)) ?? ''] as const;
-    const settings = new Map(await Promise.all(READ_SETTINGS.map(settingNamed)));
-    const info = parseInfo(textOf(await call('INFO')));
-    const found = await readProcess(Number(info.get('process_id')));
-    const process = found && { title: local.title, uid: found.uid, configFile: local.conf.file };
-    const bypass = await findBypass({ title: local.title, target: local.conf.address }, login, address);
-    return { ...local, login, settings, isListening, info, process, bypass };
-  };
-  const server = await administer(local.conf.address, logins, read).catch((cause: unknown) => {
-    const user = logins[0]?.user ?? null;
-    const ofLogin =
-      user === null ? 'Add --password-file with its password.' : `Create the user ${user} as on the master.`;
-    const remedy = cause instanceof LoginRefused ? ofLogin : 'See docs/start/install.md#redis for what Quorate needs.';
-    throw new AppError('E_SETUP', `cannot use ${local.title}: ${errorMessage(cause)}`, {
-      cause,
-      hint: `Nothing was changed. ${remedy}`,
-    });
-  });
-  if (server.info.get('redis_mode') === 'standalone' || server.info.get('server_mode') === 'standalone') return server;
-  throw new AppError('E_SETUP', `${local.title} is a Sentinel, or a node of a Redis Cluster`, {
-    hint: 'Nothing was changed. To replace Sentinel, see docs/start/migrate-from-sentinel.md',
-  });
-}
-
-/**
- * A rule may forward only the host's address, at which a server in protected mode does not answer, so both are tried. A
- * name may lead to a NAT router, which the monitor avoids.
- */
-export async function findBypass(
-  { title, target }: { readonly title: string; readonly target: Target },
-  login: RedisAuth,
-  address: string,
-): Promise<Bypass | undefined> {
-  const read = (host: string) =>
-    administer({ ...target, host }, [login], (_call, _login, link) => readPath(link, target.port));
-  const hosts = isHostName(address) ? [target.host] : [address, target.host];
-  const paths = await Promise.all(hosts.map((host) => read(host).catch(() => undefined)));
-  const [found] = paths.flatMap((path) => bypassIn(path) ?? []);
-  return found && { ...found, title, port: target.port };
-}
-
 function snapshotStep({ conf, title, login, settings }: Inspected): Step {
   const snapshot = join(settings.get('dir') ?? '', settings.get('dbfilename') ?? '');
   const copy = unusedPath(`${snapshot}${COPY_SUFFIX}`);
@@ -265,45 +237,19 @@ function snapshotStep({ conf, title, login, settings }: Inspected): Step {
   return { text: `save the data of ${title} in ${copy}`, apply, undo: () => remove(copy) };
 }
 
-const MANAGED_NAME = 'redis-managed.conf';
-
-function configureSteps(
-  server: Inspected,
-  wanted: RedisAuth,
-  request: Pick<MasterRequest, 'address' | 'directory'>,
-  adapt: (changes: readonly Change[]) => readonly Change[] = (changes) => changes,
-): Step[] {
-  const { file, includes } = server.conf;
-  const managed = join(request.directory, MANAGED_NAME);
-  const text = readFileSync(packageFile(`conf/${MANAGED_NAME}`), 'utf8');
-  const changes = adapt(changesFor(server, wanted, request.address));
-  const edits = () => [
-    ...(changes.length === 0 ? [] : [settingsStep(server, wanted, changes)]),
-    ...(includes.includes(managed) ? [] : [includeStep(file, managed)]),
-  ];
-  return [
-    ...(existsSync(managed) ? [] : writeSteps({ path: managed, text, mode: 0o644 })),
-    ...stepsAs(statSync(dirname(file)), () => (edits().length === 0 ? [] : [...copySteps(file), ...edits()])),
-  ];
-}
-
-interface Change {
-  readonly name: string;
-  readonly before: string;
-  readonly after: string;
-}
-
 /** The password comes first, so that the server is never open to the network without it. */
 function changesFor(
-  { login, settings, isListening }: Inspected,
+  { login, settings }: Inspected,
   wanted: RedisAuth,
-  address: string,
+  { address, bind }: { readonly address: string; readonly bind: string },
 ): readonly Change[] {
   const password = wanted.password ?? '';
   const isUnset = (name: string): boolean => settings.get(name) === '';
+  const isOwnLogin = wanted.user === null && (settings.get('masteruser') || 'default') === 'default';
   const rules: readonly (readonly [name: string, isNeeded: boolean, after: string])[] = [
-    ['masterauth', wanted.user === null && (isUnset('masterauth') || login.password !== wanted.password), password],
-    ['bind', !isListening, '* -::*'],
+    ['masterauth', isOwnLogin && (isUnset('masterauth') || login.password !== wanted.password), password],
+    ['protected-mode', wanted.password === null, 'no'],
+    ['bind', true, bind],
     // Otherwise the master would see whichever source address the kernel chooses.
     ['replica-announce-ip', isUnset('replica-announce-ip') && !isHostName(address), address],
     ['repl-diskless-sync', true, 'yes'],
@@ -324,52 +270,4 @@ function fenceOf({ conf, settings }: Inspected): readonly Change[] {
   // A member that repeats the command may be the master by now.
   const isNew = !conf.includes.some((file) => file.endsWith(MANAGED_NAME));
   return isNew && settings.get(name) === '0' ? [{ name, before: '0', after: String(FENCE_REPLICAS) }] : [];
-}
-
-function settingsStep(
-  { conf, title, login, settings }: Inspected,
-  wanted: RedisAuth,
-  changes: readonly Change[],
-): Step {
-  const original = readFileSync(conf.file);
-  const hasAclFile = settings.get('aclfile') !== '' && changes[0]?.name === 'requirepass';
-  const run = (task: (call: Call) => Promise<unknown>) => administer(conf.address, [login, wanted], task);
-  const rewrite = (call: Call) =>
-    call('CONFIG', 'REWRITE').catch((cause: unknown) => {
-      const hint = `The server must be able to rewrite ${conf.file}, to keep its role across restarts. Check the owner and mode of the file and its directory, and the free disk space.`;
-      throw new AppError('E_SETUP', errorMessage(cause), { cause, hint });
-    });
-  const shown = changes.map(({ name, after }) => (/pass|auth/.test(name) ? name : `${name} ${after}`));
-  const ofClients = changes[0]?.name === 'requirepass' && wanted.password !== null;
-  return {
-    text: `set ${shown.join(', ')} in ${title}, without a restart${ofClients ? '; new connections will need the password' : ''}`,
-    apply: () =>
-      run(async (call) => {
-        await rewrite(call);
-        // Sent together, so that an interrupted command leaves no setting that is in force but not saved.
-        const sets = changes.map(({ name, after }) => call('CONFIG', 'SET', name, after));
-        const saves = [...(hasAclFile ? [call('ACL', 'SAVE')] : []), call(...WITHHOLD_FULL_SYNC), rewrite(call)];
-        // Only a server that has restarted must withhold full syncs.
-        await Promise.all([...sets, ...saves, call('CONFIG', 'SET', DELAY, settings.get(DELAY) ?? '')]);
-      }),
-    undo: () =>
-      run(async (call) => {
-        for (const { name, before } of changes.toReversed()) await call('CONFIG', 'SET', name, before);
-        if (hasAclFile) await call('ACL', 'SAVE');
-        await restore(conf.file, original);
-      }),
-  };
-}
-
-function includeStep(file: string, managed: string): Step {
-  let before: Buffer | null = null;
-  return {
-    text: `include ${managed} in ${file}, so that the server starts fenced`,
-    apply: () => {
-      before = readFileSync(file);
-      const line = `${before.at(-1) === 0x0a ? '' : '\n'}include ${managed}\n`;
-      return replaceKeepingOwner(file, Buffer.concat([before, Buffer.from(line)]), 0o640);
-    },
-    undo: async () => (before === null ? undefined : restore(file, before)),
-  };
 }

@@ -1,0 +1,115 @@
+// Finds the Redis and Valkey servers of this host by their processes. A server overwrites its command line, so its
+// configuration file is the one that it names in INFO, or else the one with its port.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
+import { parseInfo } from '../connection/info.js';
+import { textOf } from '../connection/reply.js';
+import { administer, loginsWith, type Call, type Target } from './admin.js';
+import { readRedisConf, type RedisConf } from './redis-conf.js';
+import { localTarget } from './tls.js';
+
+/** A server whose configuration file is unknown has a null `conf`. */
+export interface Instance {
+  readonly port: number;
+  readonly conf: RedisConf | null;
+}
+
+/** Where the packages of Debian and Red Hat put the file. Its server may be in a container, where no process is seen. */
+const USUAL_FILES = ['/etc/redis/redis.conf', '/etc/valkey/valkey.conf', '/etc/redis.conf'];
+
+/** In the order of their ports. Without `files`, all. */
+export async function findInstances(files: readonly string[] | null): Promise<readonly Instance[]> {
+  const named = await runningWith((files ?? USUAL_FILES).filter((file) => existsSync(file)).map(readRedisConf));
+  const unnamed = (files === null ? serverProcesses() : []).filter(
+    ({ ports }) => !named.some(({ address }) => ports.includes(address.port)),
+  );
+  const others = await Promise.all(unnamed.map(instanceOf));
+  return [...named.map((conf) => ({ port: conf.address.port, conf })), ...others].toSorted((a, b) => a.port - b.port);
+}
+
+/** Several files may have the same port, but only one server can. */
+async function runningWith(confs: readonly RedisConf[]): Promise<readonly RedisConf[]> {
+  const found = confs.map(async (conf) => {
+    if (conf.address.port === 0 || (await whyUnreachable(conf.address)) !== null) return [];
+    const file = await fileOf(() => localTarget(conf), conf.password);
+    const isForeign = file !== null && file !== conf.file && (confs.length > 1 || USUAL_FILES.includes(conf.file));
+    return isForeign && existsSync(file) && statSync(file).ino !== statSync(conf.file).ino ? [] : conf;
+  });
+  return (await Promise.all(found)).flat();
+}
+
+async function fileOf(target: () => Target, password: string | null): Promise<string | null> {
+  const read = async (call: Call) => parseInfo(textOf(await call('INFO', 'server'))).get('config_file') || null;
+  const ask = async () => administer(target(), loginsWith([password]), read);
+  return ask().catch(() => null);
+}
+
+interface ServerProcess {
+  readonly pid: string;
+  readonly uid: number;
+  /** The TCP ports on which it listens in this network namespace. */
+  readonly ports: readonly number[];
+}
+
+function serverProcesses(): readonly ServerProcess[] {
+  // The fields are those of proc_net(5): the local address, the state 0A for listening, and the inode.
+  const listening = ['tcp', 'tcp6'].flatMap((table) => [
+    ...textAt(`/proc/self/net/${table}`).matchAll(/^ *\d+: \w+:(\w+) \S+ 0A(?: +\S+){5} +(\d+)/gm),
+  ]);
+  return entriesOf('/proc').flatMap((pid) => {
+    const status = /^\d+$/.test(pid) ? textAt(`/proc/${pid}/status`) : '';
+    if (!/^Name:\s+(?:redis|valkey)-server/.test(status) || /sentinel]/.test(textAt(`/proc/${pid}/cmdline`))) return [];
+    const open = new Set(entriesOf(`/proc/${pid}/fd`).map((fd) => linkAt(`/proc/${pid}/fd/${fd}`)));
+    const ports = listening.flatMap(([, port, inode]) => (open.has(`socket:[${inode}]`) ? Number(`0x${port}`) : []));
+    return ports.length === 0 ? [] : { pid, uid: Number(/^Uid:\s+(\d+)/m.exec(status)?.[1]), ports };
+  });
+}
+
+/** Any user can start a process with that name, so a file counts only if it or its directory belongs to that user. */
+async function instanceOf({ pid, uid, ports }: ServerProcess): Promise<Instance> {
+  const port = Math.min(...ports);
+  const host = /^\S+ ([\d.]+):\d/.exec(textAt(`/proc/${pid}/cmdline`))?.[1] ?? '127.0.0.1';
+  const directories = ['/etc/redis', '/etc/valkey', linkAt(`/proc/${pid}/cwd`)];
+  const nearby = directories.flatMap((each) => entriesOf(each).map((name) => join(each, name)));
+  const told = await fileOf(() => ({ host, port }), null);
+  const guessed = [...filesOfUnit(pid), ...nearby.filter((file) => file.endsWith('.conf'))];
+  const confs = [...new Set(told === null ? guessed : [told])]
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
+    .filter((file) => uid === 0 || [file, dirname(file)].some((path) => statSync(path).uid === uid))
+    .map(readRedisConf)
+    .filter(({ address }) => ports.includes(address.port));
+  const [conf = null] = await runningWith(confs);
+  return { port: conf?.address.port ?? port, conf };
+}
+
+/** The paths among the arguments with which systemd has started it, except for the program. */
+function filesOfUnit(pid: string): readonly string[] {
+  const unit = /\/([\w@:.\\-]+\.service)$/m.exec(textAt(`/proc/${pid}/cgroup`))?.[1];
+  if (unit === undefined) return [];
+  const { stdout } = spawnSync('systemctl', ['show', '--property=ExecStart', '--', unit], { encoding: 'utf8' });
+  return (stdout ?? '').match(/(?<= )\/\S+/g) ?? [];
+}
+
+/** A process may exit at any moment. */
+function orElse<T>(read: () => T, otherwise: T): T {
+  try {
+    return read();
+  } catch {
+    return otherwise;
+  }
+}
+
+function textAt(path: string): string {
+  return orElse(() => readFileSync(path, 'utf8'), '');
+}
+
+function linkAt(path: string): string {
+  return orElse(() => readlinkSync(path), '');
+}
+
+function entriesOf(directory: string): readonly string[] {
+  return orElse(() => readdirSync(directory), []);
+}
