@@ -39,7 +39,9 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
 
   it('creates a cluster that verifies its servers, after advice that works', async () => {
     const setUp = () => run(1, 'setup', '--group', GROUP, '--hosts', '1');
-    expect((await setUp()).output).to.include('Run CONFIG SET tls-replication yes and CONFIG REWRITE');
+    expect((await setUp()).output).to.include(
+      'Run CONFIG SET tls-replication yes on it, add that setting to its redis.conf',
+    );
     await site.server(1).cli('CONFIG', 'SET', 'tls-replication', 'yes');
     await site.server(1).cli('CONFIG', 'REWRITE');
     await site.server(1).cli('SET', 'kept', 'yes');
