@@ -84,10 +84,11 @@ describe('an operation whose circumstances change after its plan @long', () => {
 
   it('does not make a replica with the priority 0 master, although only its host has the backup', async () => {
     await site.run(2, 'backup');
-    for (const n of [2, 3]) site.server(n).priority = 0;
+    await site.run(2, 'switchover', '10.0.0.2');
+    site.server(1).priority = 0;
     await site.cluster.clock.sleep(30_000);
     expect((await site.ts(2, 'restore', 'b1', '--yes')).stderr).to.match(/its priority is 0[^]*replica-priority 100/);
-    for (const n of [2, 3]) site.server(n).priority = 100;
+    site.server(1).priority = 100;
     await site.cluster.clock.sleep(30_000);
     await site.run(2, 'restore', 'b1', '--yes', '--timeout', '60');
   });

@@ -129,7 +129,7 @@ describe('the audit of a Redis server', () => {
     await replica.restart();
     await until(isUnfit);
     const control = { signal: new AbortController().signal, onPercent: () => undefined };
-    await attach(replica.id).runJob?.({ kind: 'reinit', master: master.id, force: true }, control);
+    await attach(replica.id).runJob?.({ kind: 'reinit', master: master.id }, control);
     await until((report) => !isUnfit(report));
     await replica.waitForValue('counter', '1');
   });
