@@ -144,9 +144,12 @@ async function install(site: InstallSite, servers: number): Promise<void> {
   await site.deliver(await builtPackage(), 'quorate.deb');
   const packagesOf = (place: number): string => (place < servers ? 'redis-server postgresql' : '');
   await Promise.all(site.hosts.map((host, place) => host.run(`apt-get install -y ${packagesOf(place)} ./quorate.deb`)));
-  const output = await site.host('10.0.0.5').run(`${APP}\n${asTyped('ts setup', [])}`);
+  const output = await site.host('10.0.0.5').run(`${APP}\n${asTyped('ts setup --allow-passwordless', [])}`);
   for (const [place, host] of site.hosts.entries())
-    if (place > 0) await host.run(asTyped(`ts join 10.0.0.5${place < servers ? '' : ' --arbiter'}`, [output]));
+    if (place > 0)
+      await host.run(
+        asTyped(`ts join 10.0.0.5 --allow-passwordless${place < servers ? '' : ' --arbiter'}`, [output]),
+      );
   await site.settle();
 }
 

@@ -6,6 +6,8 @@ STATE=/var/lib/quorate
 CACHE=/var/cache/quorate
 # ts setup and ts join write it for a server that is not the packaged Redis.
 DROP_IN=/etc/systemd/system/quorate-process@.service.d/50-setup.conf
+# They write a file here for each PostgreSQL server outside the agent's sandbox.
+AGENT_DROP_INS=/etc/systemd/system/quorate-postgres.service.d
 POLICY=/usr/sbin/policy-rc.d
 # Exists from a restart of the monitor until the wait for its vote ends.
 RESTARTED=/run/quorate-restarted
@@ -142,12 +144,12 @@ END
 # Removes what makes this host a member. Saved writes, passwords, backups and files that a server's configuration
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
-  rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate
+  rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate $AGENT_DROP_INS/50-setup-*
   for name in members.yaml secret ca.key ca.pem host.key monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members /run/quorate-block /run/private/quorate-block
   rm -rf /var/lib/quorate-gate /var/lib/private/quorate-gate
-  rmdir $STATE/lost-and-found/* $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*} 2> /dev/null || true
+  rmdir $STATE/lost-and-found/* $STATE/lost-and-found $STATE /etc/quorate ${DROP_IN%/*} $AGENT_DROP_INS 2> /dev/null || true
   for directory in /etc/quorate $STATE; do
     if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
   done

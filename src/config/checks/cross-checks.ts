@@ -176,7 +176,9 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
   const problem = 'is larger than the number of replicas, so the master would refuse all writes';
   return [['min_healthy_replicas'], ['postgres', 'acknowledgements']].flatMap((key) => {
     const [path, wanted] = [[...group, ...key], valueAt(data, [...group, ...key])];
-    return typeof wanted === 'number' && replicas >= 0 && wanted > replicas
+    // A group that begins with a primary alone waits for no standby, except for those that it had before.
+    const isFounding = key.includes('acknowledgements') && replicas === 0 && wanted === 1;
+    return typeof wanted === 'number' && replicas >= 0 && wanted > replicas && !isFounding
       ? [{ path, problem, hint: `0 to ${replicas}` }]
       : [];
   });

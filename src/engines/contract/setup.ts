@@ -36,8 +36,14 @@ export interface FoundServer {
   /** Present if the monitors must connect with TLS. */
   readonly tls?: FoundTls;
   /** Keeps the data. `password` is the one that the monitors must use; null if they need none. */
-  planMaster(request: MasterRequest): Promise<Preparation & { readonly password: string | null }>;
+  planMaster(request: MasterRequest): Promise<MasterPreparation>;
   planReplica(request: ReplicaRequest): Promise<Preparation>;
+}
+
+export interface MasterPreparation extends Preparation {
+  readonly password: string | null;
+  /** The group's settings that stand for the server's own, by dotted key. */
+  readonly groupKeys?: Readonly<Record<string, unknown>>;
 }
 
 export interface FoundTls {

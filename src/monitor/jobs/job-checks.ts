@@ -113,7 +113,13 @@ function serverJob({ kind, force = false, dry_run = false }: JobRequest, { confi
       return { kind, isMaster: true };
     throw new AppError('E_IS_MASTER', `${local.server} is the master`, { hint: 'Run ts switchover first.' });
   }
-  const blocker = force || !isServing(local) ? null : serversBlocker(snapshot, minServers(config, snapshot));
+  // A restart is the remedy for some concerns, and the servers that have one still take part in commits.
+  const concerned = snapshot.servers.filter(
+    ({ status, role, isLinked }) =>
+      kind === 'restart' && status.kind === 'concern' && status.stopsWrites !== true && (role === 'master' || isLinked),
+  );
+  const needed = minServers(config, snapshot) - concerned.length;
+  const blocker = force || !isServing(local) ? null : serversBlocker(snapshot, needed);
   if (blocker !== null)
     throw new AppError('E_UNSAFE', `without ${local.server}, ${blocker}`, {
       hint: 'To accept that writes may stop, add --force.',

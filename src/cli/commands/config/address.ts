@@ -69,15 +69,19 @@ export async function claimAddress(io: Io, options: AddressOptions, listed: List
     const outcome = `No host has ${listed.address} yet${problem === null ? '' : `: ${problem}`}. The monitors keep trying. See: ts show address --group ${group}`;
     return { result, outcome, isWorking: false };
   }
-  const { servers } = await withMonitor(io, options, (client) => fetchGroup(client, group));
+  const { servers, engine } = await withMonitor(io, options, (client) => fetchGroup(client, group));
   const target = {
     host: readAddress(listed.address).address,
     port: (servers.find(({ role }) => role === 'master') ?? servers[0])?.port ?? 0,
   };
-  const why = await awaitPort(io, target);
+  const why = await awaitPort(io, target, engine === 'postgres' ? 0 : CLAIM.timeoutMs);
   const held = `${splitAddress(holder).host} has ${listed.address} now`;
   if (why === null) return { result, outcome: `${held}.`, isWorking: true };
-  const outcome = `${held}, but port ${target.port} does not respond there: ${why}. Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
+  const remedy =
+    engine === 'postgres'
+      ? `The servers listen on it after a restart. Run: ts restart --group ${group}`
+      : `Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
+  const outcome = `${held}, but port ${target.port} does not respond there: ${why}. ${remedy}`;
   return { result, outcome, isWorking: false };
 }
 
@@ -132,9 +136,9 @@ async function awaitHolder(io: Io, options: Options & { readonly group: string }
 }
 
 /** The master's monitor may first have to make it listen there. Null once it does; otherwise why not. */
-async function awaitPort(io: Io, target: Address): Promise<string | null> {
+async function awaitPort(io: Io, target: Address, timeoutMs: number): Promise<string | null> {
   const timers = io.timers ?? systemTimers;
-  for (const untilMs = timers.nowMs() + CLAIM.timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
+  for (const untilMs = timers.nowMs() + timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
     const why = await probePort(target, { tcp: io.tcp ?? nodeTcp, timers });
     if (why === null || timers.nowMs() >= untilMs) return why;
   }

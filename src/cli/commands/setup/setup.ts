@@ -206,10 +206,16 @@ async function planGroups(host: Host, options: SetupOptions, address: string): P
       writtenFor(server)?.auth?.password ?? host.read(`${label}-password`)?.trim() ?? generatePassword();
     const hasVirtualAddress = options.virtualAddress !== undefined;
     const request = { address, directory, currentPassword: host.currentPassword, hasVirtualAddress, newPassword };
-    const { password, ...preparation } = await server.planMaster(request);
+    const { password, groupKeys, ...preparation } = await server.planMaster(request);
     const isNew = password !== null && own === null;
     const passwordFile = isNew ? host.plan(`${label}-password`, `${password}\n`, 'monitor') : null;
-    groups.push({ ...preparation, name, server, passwordFile: passwordFile ?? writtenFor(server)?.auth?.file ?? null });
+    const keyed = { ...server, keys: { ...server.keys, ...groupKeys } };
+    groups.push({
+      ...preparation,
+      name,
+      server: keyed,
+      passwordFile: passwordFile ?? writtenFor(server)?.auth?.file ?? null,
+    });
   }
   return groups;
 }

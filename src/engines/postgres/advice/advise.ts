@@ -12,13 +12,13 @@ import type { Advice, GroupNote } from '../../contract/engine.js';
 import { isAdopted } from '../agent/rejoin/copy-data.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using, systemIdsOf } from '../host/connect.js';
-import { ownerOf } from '../host/owner.js';
+import { isWritableBy, ownerOf, type Owner } from '../host/owner.js';
 import { programOf, siteOf, slotOf, type Site } from '../host/site.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { risksOf } from './risks.js';
 import { hasRules, rulesOf } from '../host/hba.js';
 import { missingRole } from '../host/role.js';
-import { leftoverRecoveryTargets, missingSettings } from '../host/required-settings.js';
+import { hasUnmanagedStandbys, leftoverRecoveryTargets, missingSettings } from '../host/required-settings.js';
 import { readerOf } from '../sql/facts.js';
 import { firstValue, type Session } from '../sql/session.js';
 
@@ -52,7 +52,7 @@ export async function adviseOn({
     const onTimeout = (): readonly Advice[] => [{ problem: 'does not respond', hint: 'see its log' }];
     const work = ofDatabase(site, group);
     return [
-      ...ofFiles(site, owner.uid),
+      ...ofFiles(site, owner),
       ...(await within({ timers, timeoutMs: Math.max(timeoutMs, MIN_TIMEOUT_MS), work, onTimeout })),
     ];
   } catch (error) {
@@ -70,7 +70,7 @@ export async function adviseOn({
 
 const PROGRAMS = ['postgres', 'initdb', 'pg_ctl', 'pg_basebackup', 'pg_rewind', 'pg_controldata', 'pg_waldump'];
 
-function ofFiles(site: Site, uid: number): readonly Advice[] {
+function ofFiles(site: Site, user: Owner): readonly Advice[] {
   const { dataDir, owner, settings } = site;
   const missing = PROGRAMS.filter((name) => !isExecutable(programOf(site, name)));
   const parent = statSync(dirname(dataDir));
@@ -79,7 +79,7 @@ function ofFiles(site: Site, uid: number): readonly Advice[] {
     ...(missing.length === 0
       ? []
       : [{ problem: `is missing ${missing.join(', ')} in ${settings.bin_dir}`, hint: 'fix postgres.bin_dir' }]),
-    ...(parent.uid === uid
+    ...(isWritableBy(parent, user)
       ? []
       : [
           {
@@ -155,9 +155,12 @@ async function planOf(
     ...(slots.length === 0 ? [] : [`will get the replication slots ${slots.join(', ')}`]),
   ];
   const restart = site.settings.allow_restart
-    ? 'it will be restarted, unless Quorate already manages it as the master'
+    ? 'it will be restarted, unless it already replicates; then run ts restart'
     : 'restart it afterwards, or set postgres.allow_restart';
-  const missing = await missingSettings(site, session, Math.max(servers.length, voters.length));
+  const missing = await missingSettings(site, session, {
+    hosts: Math.max(servers.length, voters.length),
+    hasUnmanagedStandbys: await hasUnmanagedStandbys(session, servers),
+  });
   const settings = [...missing, ...(await leftoverRecoveryTargets(site, session))].map(
     ({ name, value, why, needsRestart }) => ({
       problem: `will get ${name} = ${value || "''"} (${why})`,

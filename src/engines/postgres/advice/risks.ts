@@ -15,7 +15,10 @@ import { differences, namesText, readSettings } from '../sql/differences.js';
 /** `peers` are the other reachable servers with the same system identifier. */
 export async function risksOf(site: Site, session: Session, peers: readonly ServerId[]): Promise<readonly Advice[]> {
   const found = [...(await hazardsOf(site, session)), ...(await ofUnlogged(site, session))];
-  for (const [query, problem, hint] of site.settings.acknowledgements > 0 ? [...RISKS, UNCONFIRMED_COMMITS] : RISKS) {
+  for (const [query, problem, hint] of [
+    ...RISKS,
+    site.settings.acknowledgements > 0 ? UNCONFIRMED_COMMITS : OWN_STANDBY_NAMES,
+  ]) {
     const names = await listOf(session, query);
     if (names.length > 0) found.push({ problem: `${problem}: ${names.join(', ')}`, hint });
   }
@@ -51,11 +54,13 @@ const RISKS: readonly Risk[] = [
     'cannot be fenced without being killed, because pg_hba.conf has errors',
     'fix them',
   ],
-  [
-    `select setting from pg_settings where name = 'synchronous_standby_names' and setting <> '' and setting !~ '^ANY \\d+ \\(".+:\\d+"\\)$'`,
-    'waits for standby names that Quorate does not assign',
-    'remove synchronous_standby_names, and set postgres.acknowledgements',
-  ],
+];
+
+/** With `acknowledgements`, the agent replaces such names. */
+const OWN_STANDBY_NAMES: Risk = [
+  `select setting from pg_settings where name = 'synchronous_standby_names' and setting <> '' and setting !~ '^ANY \\d+ \\(".+:\\d+"\\)$'`,
+  'waits for standby names that Quorate does not assign',
+  'remove synchronous_standby_names, and set postgres.acknowledgements',
 ];
 
 /** Our session overrides `synchronous_commit`, so this reads the files and the per-role and per-database settings. */

@@ -47,7 +47,7 @@ export async function promote(context: AgentContext, call: Call): Promise<void> 
   const facts = await awaitFacts(context, call);
   if (!facts.is_standby) return;
   requireFullReplay(facts);
-  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(context) };
+  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(context, facts) };
   await sessions.set({ ...sync, primary_conninfo: '' });
   await terminateReceiver(context, call.leftMs() / 2);
   // Lets replay proceed while the monitors commit the group state. Unfencing retries this.

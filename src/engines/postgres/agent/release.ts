@@ -15,7 +15,7 @@ import { dropIdleSlots } from './maintenance/slots.js';
 import { isManagedSyncNames } from './maintenance/standbys.js';
 import { adoptionFile } from './rejoin/copy-data.js';
 import { forgetProgress } from './server/archive-status.js';
-import { asFoundMarker, flush, originalSettingsFile, settingsIn } from './server/files.js';
+import { asFoundMarker, flush, formerSlotFile, originalSettingsFile, settingsIn } from './server/files.js';
 import { recordFile } from './server/overrides.js';
 import { NO_STANDBY, type LeftMs } from './server/writes.js';
 
@@ -42,7 +42,7 @@ export async function release(context: AgentContext, mayUnfence: boolean, leftMs
   forgetProgress(site);
   await restoreSettings(context, keepsSlots);
   await hbaFence.remove();
-  const markers = [adoptionFile(site), asFoundMarker(site), originalSettingsFile(site)];
+  const markers = [adoptionFile(site), asFoundMarker(site), originalSettingsFile(site), formerSlotFile(site)];
   for (const file of [...markers, join(site.workDir, 'synchronous'), recordFile(site, 'shared')])
     rmSync(file, { force: true });
   await flush(site.workDir);

@@ -9,7 +9,10 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/timers.js';
 
 /** A superuser session over the Unix socket. Throws if the server has none. */
-export function openLocal(site: Site, more: Pick<SessionOptions, 'database' | 'isReplication'> = {}): Session {
+export function openLocal(
+  site: Pick<Site, 'dataDir' | 'owner' | 'asOwner'>,
+  more: Pick<SessionOptions, 'database' | 'isReplication'> = {},
+): Session {
   const found = readPidFile(site);
   if (found === null) throw new Error('it is not running');
   if (!found.socketDir.startsWith('/')) throw new Error('it has no Unix socket: set unix_socket_directories');

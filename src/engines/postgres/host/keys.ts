@@ -79,7 +79,7 @@ const postgres = z.strictObject({
   allow_restart: withDefault(
     flag,
     false,
-    'Whether a running server may be restarted to apply required settings. A master that Quorate already manages is never restarted for them.',
+    'Whether a running server may be restarted to apply required settings. One that already replicates is restarted only if the group could not use it otherwise.',
   ),
   acknowledgements: withDefault(
     wholeNumber(0, 63),

@@ -1,6 +1,6 @@
 // Looks up the operating system user that owns the data directory.
 
-import { statSync } from 'node:fs';
+import { statSync, type Stats } from 'node:fs';
 import { AppError } from '../../../platform/errors.js';
 import { userNamed, type NamedUser } from '../../../platform/users.js';
 import type { PostgresSettings } from './keys.js';
@@ -21,4 +21,9 @@ export function ownerOf(settings: PostgresSettings): Owner {
     });
   }
   return userNamed(String(found.uid));
+}
+
+/** Whether the directory belongs to the user, or its primary group may write there. */
+export function isWritableBy({ uid, gid, mode }: Stats, owner: Owner): boolean {
+  return uid === owner.uid || (gid === owner.gid && (mode & 0o020) !== 0);
 }

@@ -1,12 +1,11 @@
 // The PostgreSQL settings that Quorate requires, and the changes needed to reach them.
 
 import * as z from 'zod/mini';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { listenerOf } from '../../../platform/endpoint/resolver.js';
 import { NO_RECOVERY_TARGET } from '../sql/facts.js';
-import type { Session } from '../sql/session.js';
+import { literal, type Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
 import { isBeingRestored } from './data-directory.js';
+import { listensOnRequiredAddresses, widened, type Listener } from './listening.js';
 
 export interface Change {
   readonly name: string;
@@ -19,22 +18,40 @@ export interface Change {
 
 const schema = z.object({
   has_other_slots: z.boolean(),
+  /** `listen_addresses` in the files, which the next start will use, and whether ALTER SYSTEM has set it. */
+  listens_next: z.nullable(z.object({ value: z.string(), is_altered: z.boolean() })),
   settings: z.record(z.string(), z.object({ value: z.string(), context: z.string(), source: z.string() })),
 });
 
 const QUERY = `select json_build_object(
   'has_other_slots', exists (select from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')),
+  'listens_next', (select json_build_object('value', setting, 'is_altered', sourcefile ~ 'postgresql.auto.conf$')
+                   from pg_file_settings where lower(name) = 'listen_addresses' order by seqno desc limit 1),
   'settings', (select json_object_agg(name, json_build_object('value', setting, 'context', context, 'source', source))
                from pg_settings where name ~ '^(wal_|max_|hot_standby$|listen_addresses|data_checksums|full_page|restart_after)'))`;
 
 /** A group that is set up on one host must not need another restart when the next two join. */
-const MIN_HOSTS = 3;
+export const MIN_HOSTS = 3;
 
-/** Values that are already sufficient for a group of `hosts` hosts are left alone. */
-export async function missingSettings(site: Site, session: Session, hosts: number): Promise<readonly Change[]> {
-  const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, schema);
+export interface Deployment {
+  readonly hosts: number;
+  /** See `hasUnmanagedStandbys`. */
+  readonly hasUnmanagedStandbys: boolean;
+}
+
+type Subject = Listener & { readonly settings: Pick<Site['settings'], 'parameters'> };
+
+/** Values that are already sufficient are left alone. */
+export async function missingSettings(
+  site: Subject,
+  session: Session,
+  deployment: Deployment,
+): Promise<readonly Change[]> {
+  const { settings, has_other_slots: hasOtherSlots, listens_next: listensNext } = await session.json(QUERY, schema);
   const now = (name: string): string => settings[name]?.value ?? '';
-  return rulesOf({ site, hosts: Math.max(hosts, MIN_HOSTS), hasOtherSlots, now })
+  const hosts = Math.max(deployment.hosts, MIN_HOSTS);
+  return rulesOf({ site, hosts, hasOtherSlots, now, listensNext })
+    .filter(([name]) => name !== 'max_wal_senders' || !deployment.hasUnmanagedStandbys)
     .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
     .filter(([name]) => site.settings.parameters?.[name] === undefined)
     .map(([name, , value, why]) => ({
@@ -45,8 +62,22 @@ export async function missingSettings(site: Site, session: Session, hosts: numbe
     }));
 }
 
+/**
+ * Whether the server feeds a standby that is not among `servers`, or keeps a slot for one that may be down. Such a
+ * standby stops its replay when a master has a higher `max_wal_senders`, and no agent would restart it.
+ */
+export async function hasUnmanagedStandbys(session: Session, servers: readonly string[]): Promise<boolean> {
+  const rows = await session.query(`select from pg_stat_replication where replay_lsn is not null
+      and application_name <> all (array[${servers.map(literal).join()}]::text[])
+      and pid not in (select active_pid from pg_replication_slots where active and slot_type = 'logical')
+    union all select from pg_replication_slots where slot_type = 'physical' and not active and not pg_is_in_recovery()
+      and not starts_with(slot_name, '${SLOT_PREFIX}')`);
+  return rows.length > 0;
+}
+
 interface Situation {
-  readonly site: Site;
+  readonly site: Subject;
+  readonly listensNext: z.output<typeof schema>['listens_next'];
   readonly hosts: number;
   readonly hasOtherSlots: boolean;
   readonly now: (name: string) => string;
@@ -54,7 +85,7 @@ interface Situation {
 
 type Rule = readonly [name: string, isMissing: boolean, value: string | number, why: string];
 
-function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[] {
+function rulesOf({ site, hosts, hasOtherSlots, now, listensNext }: Situation): readonly Rule[] {
   const atLeast = (name: string, min: number, why: string): Rule => [name, Number(now(name)) < min, min, why];
   const atMost = (name: string, max: number, why: string): Rule => [
     name,
@@ -66,11 +97,14 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
   const walMegabytes = Number(now('max_wal_size'));
   const hasHints = now('wal_log_hints') === 'on' || now('data_checksums') === 'on';
   const isUnbounded = now('max_slot_wal_keep_size') === '-1' && !hasOtherSlots;
+  // `ts setup` prepares for a virtual address that it adds only after the first restart.
+  const awaitsWildcard =
+    listensNext?.is_altered === true && listensNext.value === '*' && now('listen_addresses') !== '*';
   return [
     [
       'listen_addresses',
-      !listensOnRequiredAddresses(site, now('listen_addresses')),
-      '*',
+      awaitsWildcard || !listensOnRequiredAddresses(site, now('listen_addresses')),
+      widened(site, listensNext?.value ?? now('listen_addresses')),
       'the other hosts must reach it',
     ],
     ['wal_level', now('wal_level') === 'minimal', 'replica', 'standbys need it'],
@@ -121,16 +155,4 @@ export async function leftoverRecoveryTargets(site: Site, session: Session): Pro
     const isReset = !inOwnFiles.includes(name);
     return needsRestart || (inFiles[name] ?? value) !== value ? { name, value, needsRestart, why, isReset } : [];
   });
-}
-
-/** A virtual address is not yet assigned when the server starts, so it requires a wildcard. */
-export function listensOnRequiredAddresses(
-  { server, virtualAddresses, readerAddresses, login }: Site,
-  listenAddresses: string,
-): boolean {
-  const listed = listenAddresses.split(',').map((each) => each.trim());
-  const hasAll = (host: string): boolean =>
-    listed.includes('*') || listed.includes(host.includes(':') ? '::' : '0.0.0.0');
-  const { host } = splitAddress(listenerOf(server, login.resolver?.self));
-  return (hasAll(host) || listed.includes(host)) && [...virtualAddresses, ...readerAddresses].every(hasAll);
 }

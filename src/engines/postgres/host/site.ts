@@ -49,7 +49,7 @@ export function addressesOf(group: PostgresGroup): Pick<Site, 'virtualAddresses'
   };
 }
 
-export function workDirOf({ data_dir }: PostgresSettings): string {
+export function workDirOf({ data_dir }: Pick<PostgresSettings, 'data_dir'>): string {
   return `${data_dir}.quorate`;
 }
 

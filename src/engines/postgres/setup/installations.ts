@@ -1,4 +1,4 @@
-// Finds the PostgreSQL servers that run on this host, and runs their client programs.
+// Finds the PostgreSQL servers that run on this host, and their supervisors, and runs their programs.
 
 import { execFile } from 'node:child_process';
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
@@ -54,18 +54,30 @@ function userOf(pid: string): number {
 
 const TIMEOUT_MS = 120_000;
 
-/** Returns the output. Rejects with the first line of the error output. Without `owner` it runs as this user. */
-export async function runProgram([program = '', ...args]: readonly string[], owner?: Owner): Promise<string> {
-  const options = { cwd: '/', timeout: TIMEOUT_MS, ...owner };
+/**
+ * Returns the output. Rejects with the error output. Without `owner` it runs as this user. The owner keeps its
+ * supplementary groups, which may be what lets it read a TLS key.
+ */
+export async function runProgram(command: readonly string[], owner?: Owner): Promise<string> {
+  const isOther = owner !== undefined && process.getuid?.() !== owner.uid;
+  const asOwner = isOther ? ['setpriv', `--reuid=${owner.uid}`, `--regid=${owner.gid}`, '--init-groups'] : [];
+  const [program = '', ...args] = [...asOwner, ...command];
+  const options = { cwd: '/', timeout: TIMEOUT_MS };
   const { stdout } = await promisify(execFile)(program, args, options).catch((cause: unknown) => {
-    throw new Error(errorMessage(cause).split('\n')[1] || errorMessage(cause), { cause });
+    throw new Error(errorMessage(cause).split('\n').slice(1).join('\n').trim() || errorMessage(cause), { cause });
   });
   return stdout.trim();
 }
 
-/** The value of a query, as the superuser. */
-export function query({ dataDir, binDir, port }: Installation, owner: Owner, sql: string): Promise<string> {
-  const socketDir = readPidFile({ dataDir })?.socketDir ?? '';
-  const login = ['--host', socketDir, '--port', String(port), '--username', owner.name, '--no-password'];
-  return runProgram([join(binDir, 'psql'), '-XAt', ...login, '--command', sql, 'postgres'], owner);
+/** The program, possibly after an interpreter and its options. */
+const SUPERVISOR = /^(?:[^\0]*python[^\0]*\0(?:-[^\0]*\0)*)?(?:[^\0]*\/)?(repmgrd|patroni|pg_autoctl)(?:\.py)?[\0:]/;
+
+/** The processes of this user that start and promote PostgreSQL servers, as `repmgrd (process 412)`. */
+export function runningSupervisors({ uid }: Owner): readonly string[] {
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((pid) => {
+      const name = SUPERVISOR.exec(readOrEmpty(`/proc/${pid}/cmdline`))?.[1];
+      return name !== undefined && userOf(pid) === uid ? `${name} (process ${pid})` : [];
+    });
 }

@@ -44,6 +44,14 @@ export function namedFiles({ dataDir, binDir, configFile }: Paths, owner: User):
     .filter(({ path }) => !`${path}/`.startsWith(join(dataDir, '/')));
 }
 
+/** Reads the configuration as `owner`, so the server need not run. */
+export function hbaFileOf({ dataDir, configFile }: Paths, owner: User): string {
+  const files = [configFile, join(dataDir, 'postgresql.auto.conf')];
+  const entries = asUser(owner, () => files.flatMap((file) => entriesIn(file, [])));
+  const named = entries.findLast(({ setting }) => setting === 'hba_file');
+  return named === undefined ? join(dirname(configFile), 'pg_hba.conf') : resolve(dataDir, named.value);
+}
+
 interface Entry {
   readonly file: string;
   readonly setting: string;
@@ -66,7 +74,7 @@ function entriesIn(file: string, parents: readonly string[]): readonly Entry[] {
   });
 }
 
-function configFilesIn(directory: string): readonly string[] {
+export function configFilesIn(directory: string): readonly string[] {
   const names = existsSync(directory) ? readdirSync(directory) : [];
   return names
     .filter((name) => /^[^.].*\.conf$/.test(name))

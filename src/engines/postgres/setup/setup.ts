@@ -1,14 +1,13 @@
-// Prepares the local PostgreSQL server for a cluster. The agent does most of it once it runs: this only describes the
-// installation to it, and makes room for a clone.
+// Prepares the local PostgreSQL server for a cluster. The agent does most of it once it runs: this checks that it can,
+// describes the installation to it, and makes room for a clone.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { chown, mkdir, rename, rmdir } from 'node:fs/promises';
+import { chown, mkdir, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
-import { AppError, errorMessage } from '../../../platform/errors.js';
+import { AppError } from '../../../platform/errors.js';
 import {
   COPY_SUFFIX,
-  copySteps,
   stepsAs,
   unusedPath,
   writeSteps,
@@ -21,13 +20,24 @@ import {
   type EngineSetup,
   type FoundServer,
   type GroupEntry,
+  type Preparation,
   type ReplicaRequest,
 } from '../../contract/setup.js';
-import { contentOf, readOrEmpty, readPidFile, standbySignal, systemIdOf } from '../host/data-directory.js';
+import { isAdopted } from '../agent/rejoin/copy-data.js';
+import { linksOf, putDataBack, setDataAside } from '../agent/rejoin/data-files.js';
+import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../host/data-directory.js';
 import type { PostgresGroup } from '../host/keys.js';
 import type { Owner } from '../host/owner.js';
-import { query, runningInstallations, runProgram, type Installation } from './installations.js';
-import { namedFiles, namedFileSchema } from './named-files.js';
+import { workDirOf } from '../host/site.js';
+import { firstValue } from '../sql/session.js';
+import { accessSteps, hasAgentUnit } from './agent-access.js';
+import { surveyOf } from './deployment.js';
+import { cloneStep, isRunning, workDirSteps } from './hand-over.js';
+import { invitationSteps, isOnNetwork, planPrimary, planStandby } from './in-place.js';
+import { runningInstallations, type Installation } from './installations.js';
+import { control, refusal, withSession, type Local } from './local.js';
+import { hbaFileOf, namedFiles, namedFileSchema } from './named-files.js';
+import { trustRules } from './trust-rules.js';
 
 const descriptionSchema = z.object({
   version: z.string(),
@@ -37,6 +47,8 @@ const descriptionSchema = z.object({
   /** The configuration outside the data directory, which a clone does not include, by relative path. */
   files: z.record(z.string(), z.string()),
   namedFiles: z.readonly(z.array(namedFileSchema)),
+  tablespaces: z.readonly(z.array(z.string())),
+  trustRules: z.readonly(z.array(z.string())),
 });
 
 type Description = z.output<typeof descriptionSchema>;
@@ -69,6 +81,8 @@ export const postgresSetup: EngineSetup = {
       configFile,
       files: Object.fromEntries(files),
       namedFiles: namedFiles(local, ownerOf(local)),
+      tablespaces: [...linksOf(dataDir).tablespaces.values()].filter((path) => path.startsWith('/')),
+      trustRules: asUser(ownerOf(local), () => trustRules(hbaFileOf(local, ownerOf(local)))),
     };
   },
 };
@@ -87,7 +101,7 @@ function isReadable(file: string): boolean {
 
 /** An interrupted command may have moved the directory away. Throws AppError E_SETUP if it belongs to root. */
 function ownerOf({ dataDir }: Installation): Owner {
-  const { uid } = statSync(existsSync(dataDir) ? dataDir : `${dataDir}${COPY_SUFFIX}`);
+  const { uid } = statSync(existsSync(dataDir) ? dataDir : workDirOf({ data_dir: dataDir }));
   if (uid !== 0) return userNamed(String(uid));
   throw new AppError('E_SETUP', `${dataDir} belongs to root`, { hint: 'Give it to the user that runs PostgreSQL.' });
 }
@@ -97,17 +111,20 @@ function versionOf({ dataDir }: Installation): string {
   return readOrEmpty(join(dataDir, 'PG_VERSION')).trim();
 }
 
-interface Local extends Installation {
-  readonly title: string;
-  readonly owner: Owner;
-  /** Whether quorate.yaml lists it already. */
-  readonly isListed: boolean;
-}
+const NO_CHANGE = { steps: [], later: [] };
 
 function foundServer(installation: Installation, isListed: boolean): FoundServer {
   const { dataDir, binDir, configFile, unit, port } = installation;
   const title = `PostgreSQL on port ${port}`;
-  const local = { ...installation, title, isListed, owner: ownerOf(installation) };
+  const local = {
+    ...installation,
+    title,
+    isListed,
+    owner: ownerOf(installation),
+    workDir: workDirOf({ data_dir: dataDir }),
+  };
+  // A repeated command leaves the server to its agent, which starts even a master as a standby.
+  const isManaged = isListed && isAdopted(local);
   return {
     title,
     port,
@@ -118,38 +135,11 @@ function foundServer(installation: Installation, isListed: boolean): FoundServer
       'postgres.start': unit === null ? undefined : ['systemctl', 'start', unit],
       'postgres.allow_restart': true,
     },
-    planMaster: async ({ newPassword }) => ({ password: newPassword, ...(await planMaster(local)) }),
-    planReplica: (request) => planReplica(local, request),
-  };
-}
-
-function ask(local: Local, sql: string): Promise<string> {
-  return query(local, local.owner, sql).catch((cause: unknown) => {
-    throw new AppError('E_SETUP', `cannot use ${local.title}: ${errorMessage(cause)}`, {
-      cause,
-      hint: `Nothing was changed. The server must be running, and needs this first line in pg_hba.conf: local all ${local.owner.name} peer`,
-    });
-  });
-}
-
-async function planMaster(local: Local): ReturnType<FoundServer['planReplica']> {
-  const [isStandby, hbaFile = ''] = (await ask(local, "select pg_is_in_recovery(), current_setting('hba_file')")).split(
-    '|',
-  );
-  // Once the agent manages a server, it starts it as a standby.
-  if (isStandby === 't' && !local.isListed) {
-    throw new AppError('E_SETUP', `${local.title} is a standby`, {
-      hint: 'Nothing was changed. Run this command on the host of the primary, and then join this host.',
-    });
-  }
-  return {
-    steps: stepsAs(local.owner, () =>
-      [hbaFile, join(local.dataDir, 'postgresql.auto.conf')].flatMap((file) => copySteps(file)),
-    ),
-    later: [
-      `create the role quorate in ${local.title}, admit it in ${hbaFile}, and enable replication (docs/reference/postgres.md#settings)`,
-      `restart ${local.title} once, if those settings need it`,
-    ],
+    planMaster: async (request) => ({
+      password: request.newPassword,
+      ...(isManaged ? NO_CHANGE : await planPrimary(local, request)),
+    }),
+    planReplica: async (request) => (isManaged ? NO_CHANGE : planReplica(local, request)),
   };
 }
 
@@ -157,9 +147,9 @@ async function planMaster(local: Local): ReturnType<FoundServer['planReplica']> 
 const OWN_OBJECTS = `select (select count(*) from pg_database where oid >= 16384)
   + (select count(*) from pg_roles where oid >= 16384) + (select count(*) from pg_class where oid >= 16384)`;
 
-async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
+async function planReplica(local: Local, request: ReplicaRequest): Promise<Preparation> {
   const master = descriptionSchema.safeParse(request.description).data;
-  const later = [`clone the master's database into ${local.dataDir}`];
+  const later = [cloneText(local)];
   if (!existsSync(local.dataDir)) return { steps: stepsAs(local.owner, () => [emptyDirectoryStep(local)]), later };
   if (contentOf(local) !== 'database') return { steps: [], later };
   if (master !== undefined && master.version !== versionOf(local)) {
@@ -172,26 +162,61 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     );
   }
   // Hosts made from one image share a system identifier, but not their data.
-  const isCopy = existsSync(standbySignal(local)) && (master === undefined || master.systemId === systemIdOf(local));
-  if (isCopy) return { steps: [], later: [] };
-  // A stopped server is found only by a repeated command, which has passed this check before.
-  const isRunning = readPidFile(local) !== null;
-  if (isRunning && !request.replacesData && (await ask(local, OWN_OBJECTS)) !== '0') {
-    const message = `${local.title} has databases, tables or roles, which the master's data would replace`;
-    throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
+  if (!existsSync(standbySignal(local))) return planClone(local, request, master);
+  if (master === undefined) {
+    throw refusal(
+      `${local.title} is a standby, but the inviting host has no database to compare it with`,
+      "Run ts invite on the master's host, and use that token.",
+    );
   }
+  if (master.systemId !== systemIdOf(local)) return planClone(local, request, master);
+  // A stopped server is found only by a repeated command, which has passed the checks before.
+  return isRunning(local)
+    ? planStandby(local, request)
+    : { steps: [...workDirSteps(local), ...invitationSteps(local)], later: [] };
+}
+
+function cloneText({ dataDir }: Local): string {
+  return `clone the master's database into ${dataDir}`;
+}
+
+async function planClone(local: Local, request: ReplicaRequest, master: Description | undefined): Promise<Preparation> {
+  const isUp = isRunning(local);
+  if (isUp) await requireReplaceable(local, request);
   if (statSync(local.dataDir).dev !== statSync(dirname(local.dataDir)).dev) {
     throw new AppError('E_SETUP', `${local.dataDir} is a mount point, which a clone cannot replace`, {
       hint: 'Nothing was changed. Move the data directory to a subdirectory of the mount point.',
     });
   }
   if (master !== undefined) requireNamedFiles(local, master);
-  const ofFiles = () => [
-    ...configCopies(local, master).flatMap(writeSteps),
-    moveStep(local),
-    emptyDirectoryStep(local),
+  const [hbaFile, isSandboxed] = [hbaFileOf(local, local.owner), hasAgentUnit(request.directory)];
+  const ofFiles = () => [...configCopies(local, master).flatMap(writeSteps), moveStep(local)];
+  const steps = [
+    ...(await accessSteps(local, { hbaFile, isSandboxed, tablespaces: master?.tablespaces ?? [] })),
+    ...workDirSteps(local),
+    ...(isUp ? [stopStep(local)] : []),
+    ...stepsAs(local.owner, ofFiles),
+    cloneStep(local, isSandboxed),
   ];
-  return { steps: [...(isRunning ? [stopStep(local)] : []), ...stepsAs(local.owner, ofFiles)], later };
+  return { steps, later: [cloneText(local)], exposed: isOnNetwork(request) ? trustRulesOfClone(local, master) : [] };
+}
+
+function requireReplaceable(local: Local, { replacesData }: ReplicaRequest): Promise<void> {
+  return withSession(local, async (session) => {
+    await surveyOf(local, session);
+    if (replacesData || firstValue(await session.query(OWN_OBJECTS)) === '0') return;
+    const message = `${local.title} has databases, tables or roles, which the master's data would replace`;
+    throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
+  });
+}
+
+/** The clone has the master's pg_hba.conf if that is copied with the data or with the configuration. */
+function trustRulesOfClone(local: Local, master: Description | undefined): readonly string[] {
+  const hbaFile = hbaFileOf(local, local.owner);
+  const isCopied =
+    dirname(hbaFile) === local.dataDir || configCopies(local, master).some(({ path }) => path === hbaFile);
+  if (!isCopied) return asUser(local.owner, () => trustRules(hbaFile));
+  return master?.trustRules.map((rule) => `${rule} (copied from the master)`) ?? [];
 }
 
 /** Throws AppError E_SETUP if the clone would not start here. Certificates and keys are never sent to another host. */
@@ -222,24 +247,21 @@ function configCopies(local: Local, master: Description | undefined): readonly N
     .filter(({ path }) => existsSync(dirname(path)));
 }
 
-function stopStep({ title, unit, dataDir, binDir, configFile, owner }: Local): Step {
-  const pgCtl = [join(binDir, 'pg_ctl'), '--wait', '--pgdata', dataDir];
-  const start = ['--log', join(dataDir, 'server.log'), '--options', `--config-file=${configFile}`, 'start'];
-  const control = (verb: string, args: readonly string[]) =>
-    unit === null ? runProgram([...pgCtl, ...args], owner) : runProgram(['systemctl', verb, unit]);
+function stopStep(local: Local): Step {
   return {
-    text: `stop ${title}`,
-    apply: () => control('stop', ['stop']),
-    undo: async () => (readPidFile({ dataDir }) === null ? control('start', start) : undefined),
+    text: `stop ${local.title}`,
+    apply: () => control(local, 'stop'),
+    undo: async () => (isRunning(local) ? undefined : control(local, 'start')),
   };
 }
 
-function moveStep({ dataDir }: Local): Step {
-  const copy = unusedPath(`${dataDir}${COPY_SUFFIX}`);
+/** As in `ts reinit`, the WAL and the tablespaces go along, and the clone gets a separate WAL directory back. */
+function moveStep(local: Local): Step {
+  const [copy, links] = [unusedPath(`${local.dataDir}${COPY_SUFFIX}`), linksOf(local.dataDir)];
   return {
-    text: `move ${dataDir} to ${copy}`,
-    apply: () => rename(dataDir, copy),
-    undo: async () => (existsSync(copy) ? rename(copy, dataDir) : undefined),
+    text: `move ${local.dataDir} to ${copy}${links.wal === null ? '' : `, and keep ${links.wal} for the WAL`}`,
+    apply: () => setDataAside(local, copy),
+    undo: () => putDataBack(local, copy, links),
   };
 }
 

@@ -23,6 +23,7 @@ import {
   type AgentFlag,
   type Facts,
 } from './facts.js';
+import { isMemberName } from './sync-names.js';
 import { lsnOf, offsetOf, positionOf, type WalLocation } from './timeline.js';
 
 export interface Reading {
@@ -43,7 +44,9 @@ export function reportOf(reading: Reading): ServerReport {
   const hasFlag = (word: AgentFlag): boolean => hasAgentFlag(facts, word);
   const shortage = shortageOf(reading);
   const isWaiting = shortage !== null && facts.sync_names !== '';
-  const isSync = reading.acknowledgements > 0 && !facts.is_standby && shortage === null;
+  // A failover would not find a commit that only a standby outside the group has acknowledged.
+  const isOnMembers = facts.standbys.every(({ name, sync_state }) => sync_state === 'async' || isMemberName(name));
+  const isSync = reading.acknowledgements > 0 && !facts.is_standby && shortage === null && isOnMembers;
   const isLinked = isStreaming(facts);
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
   const isFenced = facts.is_standby || hasFlag('fenced') ? true : hasFlag('unfenced') ? false : null;
@@ -83,7 +86,10 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
 function synchronousFactsOf({ sync_names, standbys }: Facts): Pick<ServerReport, 'acknowledgers' | 'waitsFor'> {
   const named = [...sync_names.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
   const counted = standbys.filter(({ sync_state }) => sync_state !== 'async').map(({ name }) => name);
-  return { acknowledgers: [...new Set([...named, ...counted])].map(serverId), waitsFor: awaitedStandbys(sync_names) };
+  return {
+    acknowledgers: [...new Set([...named, ...counted])].filter(isMemberName).map(serverId),
+    waitsFor: awaitedStandbys(sync_names),
+  };
 }
 
 function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | null {

@@ -10,6 +10,7 @@ type Files = Readonly<Record<string, string>>;
 
 const NOBODY = 65_534;
 const CONF = 'etc/postgresql.conf';
+const HBA = 'etc/pg_hba.conf';
 const AUTO = 'data/postgresql.auto.conf';
 
 describe("the files that the master's PostgreSQL configuration names", () => {
@@ -19,11 +20,11 @@ describe("the files that the master's PostgreSQL configuration names", () => {
   function install(files: Files, configFile: string) {
     rmSync(at(), { recursive: true });
     const database = { 'data/PG_VERSION': '15', 'data/global/pg_control': '12345678', [configFile]: 'port = 5432' };
-    for (const [name, text] of Object.entries({ ...database, ...files })) {
+    for (const [name, text] of Object.entries({ ...database, [HBA]: '', ...files })) {
       mkdirSync(dirname(at(name)), { recursive: true });
       writeFileSync(at(name), text.replaceAll('~', at()));
     }
-    if (process.getuid?.() === 0) chownSync(at('data'), NOBODY, NOBODY);
+    for (const name of process.getuid?.() === 0 ? ['', 'data', 'etc', HBA] : []) chownSync(at(name), NOBODY, NOBODY);
     const paths = { data_dir: at('data'), bin_dir: at('bin'), config_file: at(configFile) };
     return { engineKeys: { postgres: settingsOf(paths) }, servers: [], auth: null, tls: null };
   }

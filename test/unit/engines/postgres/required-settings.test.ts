@@ -1,8 +1,10 @@
 import { expect } from 'chai';
 import {
   listensOnRequiredAddresses,
-  missingSettings,
-} from '../../../../src/engines/postgres/host/required-settings.js';
+  widened,
+  withoutForeignAddresses,
+} from '../../../../src/engines/postgres/host/listening.js';
+import { missingSettings } from '../../../../src/engines/postgres/host/required-settings.js';
 import type { Session } from '../../../../src/engines/postgres/sql/session.js';
 import { sampleSite } from './kit.js';
 
@@ -25,20 +27,23 @@ const GOOD = {
 };
 
 /** The changes for a group of three hosts, as `name=value`; `!` marks those that need a restart. */
-async function missing(values: object, { source = 'default', hasOtherSlots = false } = {}): Promise<readonly string[]> {
+async function missing(
+  values: object,
+  { source = 'default', hasOtherSlots = false, hasUnmanagedStandbys = false } = {},
+): Promise<readonly string[]> {
   const rows = Object.entries({ ...GOOD, ...values }).map(([name, value]) => {
     return [name, { value, source, context: name === 'max_wal_senders' ? 'postmaster' : 'sighup' }];
   });
-  const answer = { has_other_slots: hasOtherSlots, settings: Object.fromEntries(rows) };
+  const answer = { has_other_slots: hasOtherSlots, listens_next: null, settings: Object.fromEntries(rows) };
   const json: Session['json'] = (_sql, schema) => Promise.resolve(schema.parse(answer));
-  const changes = await missingSettings(sampleSite(), { json } as Session, 3);
+  const changes = await missingSettings(sampleSite(), { json } as Session, { hosts: 3, hasUnmanagedStandbys });
   return changes.map(({ name, value, needsRestart }) => `${name}=${value}${needsRestart ? '!' : ''}`);
 }
 
 describe('the missing settings', () => {
   for (const [values, changes] of [
     [{}, []],
-    [{ listen_addresses: 'localhost' }, ['listen_addresses=*']],
+    [{ listen_addresses: 'localhost' }, ['listen_addresses=localhost,10.0.0.1']],
     [{ wal_level: 'minimal' }, ['wal_level=replica']],
     [{ wal_log_hints: 'off' }, ['wal_log_hints=on']],
     [{ wal_log_hints: 'off', data_checksums: 'on' }, []],
@@ -55,6 +60,10 @@ describe('the missing settings', () => {
 
   it('put no limit on replication slots that belong to others', async () => {
     expect(await missing({ max_slot_wal_keep_size: '-1' }, { hasOtherSlots: true })).to.deep.equal([]);
+  });
+
+  it('raise no limit that would stop the replay on a standby outside the group', async () => {
+    expect(await missing({ max_wal_senders: '10' }, { hasUnmanagedStandbys: true })).to.deep.equal([]);
   });
 
   it('omit settings from the command line, because a restart would not change them', async () => {
@@ -74,4 +83,13 @@ describe('listen_addresses', () => {
       expect(listensOnRequiredAddresses(sampleSite({ virtualAddresses }), value)).to.equal(isSufficient);
     });
   }
+
+  it('becomes a wildcard only for a virtual address', () => {
+    const values = [[], ['10.0.0.9']].map((virtualAddresses) => widened(sampleSite({ virtualAddresses }), '192.0.2.1'));
+    expect(values).to.deep.equal(['192.0.2.1,10.0.0.1', '*']);
+  });
+
+  it('loses the addresses of the host from which it was copied', () => {
+    expect(withoutForeignAddresses('localhost, 192.0.2.1,127.0.0.1,::')).to.equal('localhost,127.0.0.1,::');
+  });
 });

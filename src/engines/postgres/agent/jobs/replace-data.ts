@@ -82,7 +82,7 @@ async function install(site: Site, { timeline, replaced, tablespaces }: Prepared
   const restored = { ...site, dataDir: join(scratchDir(site), 'data') };
   const history = historyFile(restored, timeline);
   await replaceFile(history, withReplacement(readOrEmpty(history), replaced, Date.now()));
-  await moveTablespaces(site, restored.dataDir, (oid) => tablespaces[oid]);
+  await moveTablespaces(restored.dataDir, (oid) => tablespaces[oid]);
   await useWalDirectory(site, restored.dataDir);
   await makeStandby({ site, master: null }, restored);
   await rename(restored.dataDir, site.dataDir);
@@ -111,7 +111,7 @@ export async function loadOwnData(context: JobContext): Promise<void> {
       const server = { dataDir: site.dataDir, directory: scratchDir(site), settings: {} };
       const changes = await withScratchServer(context, server, async (session) => {
         await admitMonitors(site, session);
-        return missingSettings(site, session, countHosts(group()));
+        return missingSettings(site, session, { hosts: countHosts(group()), hasUnmanagedStandbys: false });
       });
       await setOffline(site, Object.fromEntries(changes.map(({ name, value }) => [name, value])));
       await removeScratch(site);

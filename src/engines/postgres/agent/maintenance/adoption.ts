@@ -6,15 +6,16 @@ import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/protocol.js';
 import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { systemIdsOf } from '../../host/connect.js';
-import type { Site } from '../../host/site.js';
+import { SLOT_PREFIX, type Site } from '../../host/site.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
-import { asFoundMarker, originalSettingsFile, replaceFile } from '../server/files.js';
+import { asFoundMarker, formerSlotFile, invitedIdFile, originalSettingsFile, replaceFile } from '../server/files.js';
+import { readSetting } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
 import type { ServerId } from '../../../../../sentinel/index.js';
 
 /**
- * Adopts the database if another server has the same system identifier, or if it is the group's first. Returns null on
- * success.
+ * Adopts the database if another server has the same system identifier, or if it is the group's first. The others admit
+ * a joining host only once it is a member, so the identifier in its invitation counts too. Returns null on success.
  */
 export async function adopt(context: AgentContext): Promise<Problem | null> {
   const { site, log, group, postmaster } = context;
@@ -24,15 +25,25 @@ export async function adopt(context: AgentContext): Promise<Problem | null> {
   const [other] = others.keys();
   const isKnown = [...others.values()].includes(systemId);
   if (!isKnown && other !== undefined) return otherCluster(site, other);
-  const detail = isKnown ? null : await whyNotFirst(context);
+  const isInvited = readOrEmpty(invitedIdFile(site)) === systemId;
+  const detail = isKnown || isInvited ? null : await whyNotFirst(context);
   if (detail !== null) return { fault: 'not-ready', detail };
   rmSync(unusableMarker(site), { force: true });
   if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
   else await replaceFile(asFoundMarker(site), '');
   await replaceFile(originalSettingsFile(site), readOrEmpty(join(site.dataDir, 'postgresql.auto.conf')));
+  await noteFormerSlot(site);
   await replaceFile(adoptionFile(site), systemId);
+  rmSync(invitedIdFile(site), { force: true });
   log.info({ server: site.server, systemId }, 'database adopted');
   return null;
+}
+
+/** A primary may have the setting from its time as a standby, and the slot may have another user since. */
+async function noteFormerSlot(site: Site): Promise<void> {
+  const slot = existsSync(standbySignal(site)) ? await readSetting(site, 'primary_slot_name').catch(() => '') : '';
+  if (slot === '' || slot.startsWith(SLOT_PREFIX)) rmSync(formerSlotFile(site), { force: true });
+  else await replaceFile(formerSlotFile(site), slot);
 }
 
 async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext): Promise<string | null> {

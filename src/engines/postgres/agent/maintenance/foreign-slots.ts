@@ -49,7 +49,7 @@ export async function followMastersSlots(context: AgentContext, facts: Facts, ma
   }
 }
 
-/** An adopted standby uses the operator's slot only until it follows another master. */
+/** An adopted standby uses the operator's slot only until its agent moves it to Quorate's. */
 function servesMember({ site, group }: AgentContext, { standby }: Slot): boolean {
   const addresses = group().servers.flatMap((server) => addressesOf(splitAddress(server).host, site.login.resolver));
   return standby !== null && addresses.includes(standby);

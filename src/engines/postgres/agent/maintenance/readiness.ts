@@ -63,7 +63,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
     [
       !found.has_hints,
       null,
-      'would have to be cloned after a failover: wal_log_hints is not in effect. Restart the server; if it is the master, run ts switchover first.',
+      'would have to be cloned after a failover: wal_log_hints is not in effect. Run: ts restart',
     ],
     ...hazards.map(({ word = null, problem, hint }) => [true, word, `${problem}: ${hint}.`] as const),
   ];

@@ -5,13 +5,15 @@ import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/protocol.js';
 import { queryServer } from '../../host/connect.js';
 import { missingRole } from '../../host/role.js';
-import { leftoverRecoveryTargets, missingSettings } from '../../host/required-settings.js';
+import { listensOnOwnAddress, unservedAddresses } from '../../host/listening.js';
+import { hasUnmanagedStandbys, leftoverRecoveryTargets, missingSettings } from '../../host/required-settings.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal, passwordOf } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/local-wal.js';
+import { hasOperatorsLink } from './adopted-standby.js';
 import { adopt } from './adoption.js';
 import { countHosts, type AgentContext } from './context.js';
 import { advanceUnusedCopies, configureSynchronization, noteMastersSlots } from './foreign-slots.js';
@@ -34,7 +36,7 @@ export const PREPARING: Problem = { fault: 'not-ready', detail: 'its agent is pr
 /** Interval for checking state that rarely changes. */
 const RECHECK_INTERVAL_MS = 10_000;
 const STALLED_MS = 3000;
-/** No client relies on a server this soon after a clone or rewind, so it is restarted without `allow_restart`. */
+/** No client relies on a server while it is first prepared after a clone or rewind, so it needs no `allow_restart`. */
 const FRESH_MS = 60_000;
 
 export class Reconciler {
@@ -47,8 +49,12 @@ export class Reconciler {
   readonly #former = new Map<string, string>();
   /** Settings that were reverted because the server failed to start. */
   readonly #undone = new Set<string>();
-  /** The postmaster, role, member count and password for which the server was last prepared. */
+  /** The postmaster, role, member count, addresses and password for which the server was last prepared. */
   #prepared = { key: '', atMs: 0 };
+  /** `listen_addresses` of the server when it was last prepared. */
+  #listensOn: string | null = null;
+  /** From the adoption until the server is prepared. */
+  #isJustAdopted = false;
   #comparedAtMs = 0;
   #advancedAtMs = 0;
   #replay = { lsn: '', sinceMs: 0 };
@@ -60,9 +66,17 @@ export class Reconciler {
   }
 
   concerns(): readonly Concern[] {
-    if (this.#undone.size === 0) return this.readiness.concerns;
+    const concerns = [...this.#listeningConcerns(), ...this.readiness.concerns];
+    if (this.#undone.size === 0) return concerns;
     const text = `${this.#options.site.server} failed to start with new values of ${[...this.#undone].join(', ')}, so they were reverted. See the server log. To try again, restart quorate-postgres.`;
-    return [{ word: null, text }, ...this.readiness.concerns];
+    return [{ word: null, text }, ...concerns];
+  }
+
+  #listeningConcerns(): readonly Concern[] {
+    const { site } = this.#options;
+    const unserved = this.#listensOn === null ? [] : unservedAddresses(site, this.#listensOn);
+    const text = `${site.server} does not listen on ${unserved.join(', ')} until it is restarted with listen_addresses = '*'. Run: ts restart`;
+    return unserved.length === 0 ? [] : [{ word: 'not listening', text }];
   }
 
   async run(): Promise<void> {
@@ -70,6 +84,7 @@ export class Reconciler {
     if (rejoin.isDataUnavailable()) return void (this.problem = null);
     if (!isAdopted(site)) {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
+      this.#isJustAdopted = true;
       return;
     }
     if (postmaster.failure !== null) await this.#undoSettings();
@@ -118,7 +133,8 @@ export class Reconciler {
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
     const { site, log, postmaster, sessions, writes, rejoin, group } = this.#options;
-    const key = `${facts.started} ${facts.is_standby} ${countHosts(group())} ${await passwordOf(site.login)}`;
+    const addresses = [...site.virtualAddresses, ...site.readerAddresses].join();
+    const key = `${facts.started} ${facts.is_standby} ${countHosts(group())} ${addresses} ${await passwordOf(site.login)}`;
     if (
       this.problem === null &&
       key === this.#prepared.key &&
@@ -127,12 +143,8 @@ export class Reconciler {
       return;
     const pending = await this.#writeSettings(facts);
     const isNew = writes.flags().includes('as-found');
-    // A master with a recovery target cannot be unfenced.
-    const mayRestart =
-      (facts.recovery_target !== null && followedBy(facts) === null) ||
-      (site.settings.allow_restart && (isNew || followedBy(facts) !== null)) ||
-      (followedBy(facts) !== null && site.timers.nowMs() - rejoin.endedAtMs < FRESH_MS);
-    if (pending !== '' && mayRestart && !this.#restartedFor.has(pending)) {
+    this.#listensOn = firstValue(await sessions.slow().query('show listen_addresses'));
+    if (pending !== '' && this.#mayRestart(facts, isNew) && !this.#restartedFor.has(pending)) {
       return change(() => {
         this.#restartedFor.add(pending);
         log.info({ settings: pending }, 'restarting the server to apply settings');
@@ -149,12 +161,43 @@ export class Reconciler {
       void rejoin.cleanUp().catch((err: unknown) => log.warn({ err }, 'cannot remove a leftover clone'));
     this.problem = isNew ? await this.#whyUnreachable(pending) : null;
     this.#prepared = { key, atMs: site.timers.nowMs() };
+    this.#isJustAdopted = false;
+  }
+
+  /** Commits and readers may depend on a server that replicates, so it is left to `ts restart` unless it is of no use. */
+  #mayRestart(facts: Facts, isNew: boolean): boolean {
+    const { site, rejoin } = this.#options;
+    const [isFollowing, listensOn] = [followedBy(facts) !== null, this.#listensOn ?? ''];
+    const isFresh = site.timers.nowMs() - rejoin.endedAtMs < FRESH_MS && this.#prepared.atMs <= rejoin.endedAtMs;
+    // A master with a recovery target cannot be unfenced.
+    if (isFollowing ? isFresh : facts.recovery_target !== null) return true;
+    if (!site.settings.allow_restart || !(isNew || isFollowing)) return false;
+    if (facts.recovery_target !== null || !listensOnOwnAddress(site, listensOn)) return true;
+    return isFollowing
+      ? this.#isJustAdopted && unservedAddresses(site, listensOn).length > 0
+      : facts.standbys.length === 0;
+  }
+
+  /** A standby asks its master too, because it would bring its own limits along in a promotion. */
+  async #hasUnmanagedStandbys(facts: Facts): Promise<boolean> {
+    const { site, sessions, group } = this.#options;
+    const { servers, master } = group();
+    if (await hasUnmanagedStandbys(sessions.slow(), servers)) return true;
+    if (followedBy(facts) === null) return false;
+    return (
+      master === null ||
+      queryServer(site, master, (session) => hasUnmanagedStandbys(session, servers)).catch(() => true)
+    );
   }
 
   /** Returns the names of the settings that are pending a restart. */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
-    const missing = await missingSettings(site, sessions.slow(), countHosts(group()));
+    const missingIf = (isUnmanaged: boolean) =>
+      missingSettings(site, sessions.slow(), { hosts: countHosts(group()), hasUnmanagedStandbys: isUnmanaged });
+    const all = await missingIf(false);
+    const isRaise = all.some(({ name }) => name === 'max_wal_senders');
+    const missing = isRaise && (await this.#hasUnmanagedStandbys(facts)) ? await missingIf(true) : all;
     const wanted = missing.filter(({ name }) => !this.#undone.has(name));
     this.#former.clear();
     for (const { name } of wanted.filter(({ needsRestart }) => needsRestart))
@@ -226,7 +269,7 @@ export class Reconciler {
     if (
       master === null ||
       master !== group().master ||
-      (isStreaming(facts) && nowMs - this.#comparedAtMs < RECHECK_INTERVAL_MS)
+      (isStreaming(facts) && !hasOperatorsLink(site, facts) && nowMs - this.#comparedAtMs < RECHECK_INTERVAL_MS)
     )
       return;
     this.#comparedAtMs = nowMs;

@@ -20,6 +20,7 @@ import { historyFile, hostaddrOf, linkTo, timelinesIn } from '../server/files.js
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { terminateReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
+import { dropFormerSlot, isReadyToRelink } from './adopted-standby.js';
 import type { AgentContext } from './context.js';
 import { followMastersSlots } from './foreign-slots.js';
 import { advanceSlots } from './slots.js';
@@ -53,6 +54,11 @@ export async function repairReplication(
     log.info({ master, address }, 'following the master to its new address');
     return change(() => sessions.set(linkTo(site, master)));
   }
+  if (isReadyToRelink(site, facts, masterFacts)) {
+    log.info({ master }, 'moving the standby to its own slot');
+    return change(() => sessions.set(linkTo(site, master)));
+  }
+  await dropFormerSlot(context, masterFacts);
   if (!isStreaming(facts) && isReplaying(facts)) await terminateReaders(sessions);
   await advanceSlots(context, facts, masterFacts);
   // A failure, such as too few free slots, must not keep a paused standby from being restarted.

@@ -4,6 +4,8 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { neverSynchronous } from '../../host/keys.js';
 import { awaitedStandbys, type Facts } from '../../sql/facts.js';
+import { identifier } from '../../sql/session.js';
+import { isMemberName, parseSyncNames } from '../../sql/sync-names.js';
 import { NO_STANDBY } from '../server/writes.js';
 import type { AgentContext } from './context.js';
 
@@ -41,12 +43,28 @@ export function syncCandidates({ site, group }: Pick<AgentContext, 'site' | 'gro
 }
 
 /** The value of `synchronous_standby_names` that the configuration implies. */
-export function syncNamesOf(context: Pick<AgentContext, 'site' | 'group'>): string {
-  const others = syncCandidates(context);
+export function syncNamesOf(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): string {
   const { acknowledgements } = context.site.settings;
-  return acknowledgements === 0 || others.length === 0
-    ? ''
-    : `ANY ${acknowledgements} (${others.map((server) => `"${server}"`).join(', ')})`;
+  const [others, inherited] = [syncCandidates(context), inheritedNames(context, facts)];
+  if (acknowledgements === 0) return '';
+  if (others.length === 0) return inherited.length === 0 ? '' : facts.sync_names;
+  return `ANY ${acknowledgements} (${[...inherited, ...others].map(identifier).join(', ')})`;
+}
+
+/**
+ * The operator's names in the present value. Standbys keep those until they have joined, so they count until enough
+ * members can take their place, and no longer: a failover finds a commit only on members.
+ */
+function inheritedNames(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): readonly string[] {
+  const members = facts.is_standby ? syncCandidates(context) : streamingMembers(context, facts);
+  if (members.length >= context.site.settings.acknowledgements) return [];
+  return parseSyncNames(facts.sync_names).names.filter((name) => name !== NO_STANDBY && !isMemberName(name));
+}
+
+function streamingMembers(context: Pick<AgentContext, 'site' | 'group'>, { standbys }: Facts): readonly string[] {
+  return syncCandidates(context).filter((server) =>
+    standbys.some(({ name, state }) => name === server && state === 'streaming'),
+  );
 }
 
 /** Whether the value has the form of `syncNamesOf`, rather than being the operator's. */
@@ -57,7 +75,7 @@ export function isManagedSyncNames(names: string): boolean {
 /** Persists and returns whether synchronous replication has been active since it was configured. */
 export function noteWaiting(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): boolean {
   const marker = join(context.site.workDir, 'synchronous');
-  const [isWanted, isNoted] = [syncNamesOf(context) !== '', existsSync(marker)];
+  const [isWanted, isNoted] = [syncNamesOf(context, facts) !== '', existsSync(marker)];
   if (!isWanted && isNoted) rmSync(marker);
   if (isWanted && !isNoted && facts.sync_names.startsWith('ANY ')) writeFileSync(marker, '');
   return isWanted && isNoted;
@@ -76,14 +94,13 @@ export function syncNamesNow(
 ): string {
   const { acknowledgements, when_alone: whenAlone } = context.site.settings;
   // On a primary, only unfencing clears this value.
-  if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
+  if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context, facts) : NO_STANDBY;
   // A monitor with an old group state may lower a number that a failover relies on, or name a removed standby.
   if (!facts.is_standby && awaitedStandbys(facts.sync_names) > 0 && context.group().policy?.mayBeStale === true)
     return facts.sync_names;
   if (acknowledgements === 0) return isManagedSyncNames(facts.sync_names) ? '' : facts.sync_names;
-  if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);
-  const members = syncCandidates(context);
-  const streaming = facts.standbys.filter(({ name, state }) => state === 'streaming' && members.includes(name));
+  if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context, facts);
+  const streaming = streamingMembers(context, facts);
   if (facts.sync_names === '' && (isLongAlone || streaming.length < acknowledgements)) return '';
-  return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(context);
+  return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(context, facts);
 }

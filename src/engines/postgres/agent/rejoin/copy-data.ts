@@ -25,12 +25,12 @@ export function unusableMarker({ workDir }: Site): string {
 }
 
 /** Contains the system identifier of the adopted database. */
-export function adoptionFile({ workDir }: Site): string {
+export function adoptionFile({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'system-id');
 }
 
 /** Whether the data directory holds the group's database. The agent never modifies any other. */
-export function isAdopted(site: Site): boolean {
+export function isAdopted(site: Pick<Site, 'dataDir' | 'workDir'>): boolean {
   try {
     return contentOf(site) === 'database' && readOrEmpty(adoptionFile(site)) === systemIdOf(site);
   } catch {

@@ -1,8 +1,10 @@
 // Moves or removes a stopped database as a whole, with the tablespaces and the WAL directory that it links to.
 
+import { execFile } from 'node:child_process';
 import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
-import { cp, mkdir, rename, rm, symlink } from 'node:fs/promises';
+import { cp, mkdir, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { errorCode } from '../../../../platform/errors.js';
 import { filesIn, requireSpace } from '../../../../platform/disk/space.js';
 import { isoTime } from '../../../../platform/values/times.js';
@@ -10,43 +12,85 @@ import { contentOf, readOrEmpty } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { namesIn, type Tablespaces } from '../clone/clone-directory.js';
 import { flush, replaceFile } from '../server/files.js';
-import { runProgram } from '../server/run-program.js';
+
+export type Directories = Pick<Site, 'dataDir' | 'workDir'>;
 
 /** Leaves the data directory empty. Returns where the database is now, complete in one directory; null if there was none. */
-export async function setDataAside(site: Site): Promise<string | null> {
-  const moving = join(site.workDir, 'replacing');
+export async function setDataAside(site: Directories, aside = timedPath(site)): Promise<string | null> {
+  const moving = movingPath(site);
   if (contentOf(site) !== 'nothing') await requireMovable(site);
   if (!(await vacate(site, moving))) return null;
-  await moveTablespaces(site, moving, (oid) => join('..', 'tablespaces', oid));
+  await moveTablespaces(moving, (oid) => join('..', 'tablespaces', oid));
   const wal = walLinkOf(moving);
   if (wal !== null) {
-    await copyDurably(site, wal, join(moving, 'pg_wal.copy'));
+    await copyDurably(wal, join(moving, 'pg_wal.copy'));
     await relink(join(moving, 'pg_wal'), 'pg_wal.copy');
   }
-  const aside = join(site.workDir, `replaced-${isoTime(Date.now()).replace(/[-:.]/g, '')}`);
   await rename(moving, aside);
-  await flush(site.workDir);
+  await flush(dirname(aside));
   return aside;
 }
 
-export async function requireMovable(site: Site): Promise<void> {
+function timedPath({ workDir }: Directories): string {
+  return join(workDir, `replaced-${isoTime(Date.now()).replace(/[-:.]/g, '')}`);
+}
+
+function movingPath({ workDir }: Directories): string {
+  return join(workDir, 'replacing');
+}
+
+/** The directories outside a data directory that belong to its database. */
+export interface Links {
+  readonly wal: string | null;
+  /** Their locations, by OID. */
+  readonly tablespaces: ReadonlyMap<string, string>;
+}
+
+export function linksOf(dataDir: string): Links {
+  const links = namesIn(join(dataDir, 'pg_tblspc')).map((oid) => join(dataDir, 'pg_tblspc', oid));
+  return {
+    wal: walLinkOf(dataDir),
+    tablespaces: new Map(links.filter(isLink).map((link) => [basename(link), readlinkSync(link)])),
+  };
+}
+
+/** Undoes `setDataAside`, also one that has failed. A database that has taken the place since is set aside in turn. */
+export async function putDataBack(site: Directories, aside: string, { wal, tablespaces }: Links): Promise<void> {
+  if (existsSync(aside)) await setDataAside(site);
+  const source = [aside, movingPath(site)].find((path) => existsSync(path));
+  if (source === undefined) return;
+  await moveTablespaces(source, (oid) => tablespaces.get(oid));
+  for (const directory of [...tablespaces.keys(), '.'].map((oid) => join(source, 'tablespaces', oid)))
+    await rmdir(directory).catch(() => undefined);
+  if (wal !== null && walLinkOf(source) === null) {
+    await rm(join(source, 'pg_wal'));
+    await rename(join(source, 'pg_wal.copy'), join(source, 'pg_wal'));
+    await replaceFile(walRecord(site), wal);
+    await useWalDirectory(site, source);
+  }
+  await rm(join(source, 'pg_wal.copy'), { recursive: true, force: true });
+  await rename(source, site.dataDir);
+  await forgetWalDirectory(site);
+}
+
+export async function requireMovable(site: Directories): Promise<void> {
   requireDirectory(site);
   await requireSpace(site.workDir, await bytesElsewhere(site));
 }
 
 /** Renaming a link would put the next database on another disk. */
-function requireDirectory({ dataDir }: Site): void {
+function requireDirectory({ dataDir }: Directories): void {
   if (isLink(dataDir)) throw new Error(`${dataDir} is a symbolic link: set postgres.data_dir to its target`);
 }
 
 /** Call it before an empty data directory is filled. The former database may still use its WAL directory and tablespaces. */
-export async function finishInterruptedMove(site: Site): Promise<void> {
+export async function finishInterruptedMove(site: Directories): Promise<void> {
   if (contentOf(site) === 'nothing') await setDataAside(site);
   if (contentOf(site) === 'nothing') await removeData(site);
 }
 
 /** Leaves the data directory empty. */
-export async function removeData(site: Site): Promise<void> {
+export async function removeData(site: Directories): Promise<void> {
   const doomed = join(site.workDir, 'removing');
   if (contentOf(site) !== 'nothing') await rm(doomed, { recursive: true, force: true });
   if (!(await vacate(site, doomed))) return;
@@ -55,7 +99,7 @@ export async function removeData(site: Site): Promise<void> {
 }
 
 /** One rename takes the database out of use. Returns whether `to` has one now, which an interrupted call may have left. */
-async function vacate(site: Site, to: string): Promise<boolean> {
+async function vacate(site: Directories, to: string): Promise<boolean> {
   if (contentOf(site) === 'nothing') return existsSync(to);
   requireDirectory(site);
   await noteWalDirectory(site);
@@ -67,7 +111,7 @@ async function vacate(site: Site, to: string): Promise<boolean> {
 }
 
 /** What a rename cannot move into the work directory. */
-async function bytesElsewhere({ dataDir, workDir }: Site): Promise<number> {
+async function bytesElsewhere({ dataDir, workDir }: Directories): Promise<number> {
   const remote = [...tablespacesOf(dataDir).values()].filter((files) => statSync(files).dev !== statSync(workDir).dev);
   const listings = await Promise.all([...remote, walLinkOf(dataDir) ?? []].flat().map(filesIn));
   return listings.flatMap((sizes) => [...sizes.values()]).reduce((sum, bytes) => sum + bytes, 0);
@@ -89,30 +133,27 @@ export function tablespacesOf(dataDir: string): Tablespaces {
 }
 
 /** A location may be relative to the link. Can be repeated after an interruption. */
-export async function moveTablespaces(
-  site: Site,
-  dataDir: string,
-  locationOf: (oid: string) => string | undefined,
-): Promise<void> {
+export async function moveTablespaces(dataDir: string, locationOf: (oid: string) => string | undefined): Promise<void> {
   const [links, all] = [join(dataDir, 'pg_tblspc'), tablespacesOf(dataDir)];
   for (const oid of namesIn(links).filter((name) => /^\d+$/.test(name))) {
     const [link, location] = [join(links, oid), locationOf(oid)];
     if (location === undefined || !isLink(link) || readlinkSync(link) === location) continue;
     const files = all.get(link);
-    await (files === undefined ? relink(link, location) : moveTablespace(site, { link, files, location }));
+    await (files === undefined ? relink(link, location) : moveTablespace({ link, files, location }));
   }
 }
 
 /** Throws if the location has such files already. */
-async function moveTablespace(
-  site: Site,
-  { link, files, location }: Readonly<Record<'link' | 'files' | 'location', string>>,
-): Promise<void> {
+async function moveTablespace({
+  link,
+  files,
+  location,
+}: Readonly<Record<'link' | 'files' | 'location', string>>): Promise<void> {
   const to = resolve(dirname(link), location, basename(files));
   await mkdir(dirname(to), { recursive: true });
   await rename(files, to).catch(async (error: unknown) => {
     if (errorCode(error) !== 'EXDEV') throw error;
-    await copyDurably(site, files, `${to}.partial`);
+    await copyDurably(files, `${to}.partial`);
     await rename(`${to}.partial`, to);
   });
   await flush(dirname(to));
@@ -121,30 +162,30 @@ async function moveTablespace(
 }
 
 /** Remembers a separate WAL directory for the database that replaces this one. */
-export async function noteWalDirectory(site: Site): Promise<void> {
+export async function noteWalDirectory(site: Directories): Promise<void> {
   const wal = walLinkOf(site.dataDir);
   await (wal === null ? forgetWalDirectory(site) : replaceFile(walRecord(site), wal));
 }
 
-export function forgetWalDirectory(site: Site): Promise<void> {
+export function forgetWalDirectory(site: Directories): Promise<void> {
   return rm(walRecord(site), { force: true });
 }
 
-export function hasWalDirectory(site: Site): boolean {
+export function hasWalDirectory(site: Directories): boolean {
   return existsSync(walRecord(site));
 }
 
 /** Moves the WAL of a new database to the remembered directory, which destroys the WAL of the former one. */
-export async function useWalDirectory(site: Site, dataDir: string): Promise<void> {
+export async function useWalDirectory(site: Directories, dataDir: string): Promise<void> {
   const [wal, own] = [readOrEmpty(walRecord(site)), join(dataDir, 'pg_wal')];
   if (wal === '' || isLink(own)) return;
   for (const name of namesIn(wal).filter(isOwnFile)) await rm(join(wal, name), { recursive: true });
-  await copyDurably(site, own, wal);
+  await copyDurably(own, wal);
   await rm(own, { recursive: true });
   await relink(own, wal);
 }
 
-function walRecord({ workDir }: Site): string {
+function walRecord({ workDir }: Directories): string {
   return join(workDir, 'wal-directory');
 }
 
@@ -164,9 +205,9 @@ function isOwnFile(path: string): boolean {
   return basename(path) !== 'lost+found';
 }
 
-async function copyDurably(site: Site, from: string, to: string): Promise<void> {
+async function copyDurably(from: string, to: string): Promise<void> {
   await cp(realpathSync(from), existsSync(to) ? realpathSync(to) : to, { recursive: true, filter: isOwnFile });
-  await runProgram(site, ['/bin/sync', '--file-system', to]);
+  await promisify(execFile)('/bin/sync', ['--file-system', to], { cwd: '/' });
 }
 
 async function relink(link: string, target: string): Promise<void> {

@@ -29,8 +29,18 @@ export function replaceFile(file: string, text: string): Promise<void> {
 }
 
 /** Exists from the adoption of a running primary until a monitor first fences or unfences it. */
-export function asFoundMarker({ workDir }: Site): string {
+export function asFoundMarker({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'as-found');
+}
+
+/** The group's system identifier, which `ts join` has from the invitation. It is removed at the adoption. */
+export function invitedIdFile({ workDir }: Pick<Site, 'workDir'>): string {
+  return join(workDir, 'invited-system-id');
+}
+
+/** The slot that an adopted standby used before Quorate's, until it is dropped. */
+export function formerSlotFile({ workDir }: Site): string {
+  return join(workDir, 'former-slot');
 }
 
 /** A copy of postgresql.auto.conf from before the adoption. A clone has none. */
@@ -54,7 +64,10 @@ export function wasStartedAsStandby(site: Site): boolean {
 }
 
 /** The equivalent of `ALTER SYSTEM` without a session. Null resets a parameter. */
-export async function setOffline({ dataDir }: Site, values: Readonly<Record<string, string | null>>): Promise<void> {
+export async function setOffline(
+  { dataDir }: Pick<Site, 'dataDir'>,
+  values: Readonly<Record<string, string | null>>,
+): Promise<void> {
   if (Object.keys(values).length === 0) return;
   const file = join(dataDir, 'postgresql.auto.conf');
   const kept = readOrEmpty(file)

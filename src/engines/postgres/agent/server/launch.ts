@@ -8,7 +8,7 @@ import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { isBeingRestored, readPidFile, socketPathOf, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { listensOnRequiredAddresses } from '../../host/required-settings.js';
+import { listensOnRequiredAddresses, widened, withoutForeignAddresses } from '../../host/listening.js';
 import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { HostStopping } from './launcher.js';
@@ -96,7 +96,9 @@ export async function fitSettings(site: Site): Promise<void> {
   if (!existsSync(standbySignal(site))) return;
   const port = String(splitAddress(site.server).port);
   const values: Record<string, string> = {};
-  if (!listensOnRequiredAddresses(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
+  const listed = await readSetting(site, 'listen_addresses');
+  if (!listensOnRequiredAddresses(site, listed))
+    values['listen_addresses'] = widened(site, withoutForeignAddresses(listed));
   if ((await readSetting(site, 'port')) !== port) values['port'] = port;
   await setOffline(site, values);
 }

@@ -25,6 +25,21 @@ describe('synchronous_standby_names', () => {
     ['is cleared on a master that has long been alone and is allowed to continue', CONTINUE, SET, true, ''],
     ['is cleared when synchronous replication is no longer configured', {}, SET, false, ''],
     ['is kept if the operator set it', {}, { sync_names: 'barman' }, false, 'barman'],
+    [
+      "keeps the operator's names until a member streams",
+      WAIT,
+      { sync_names: 'FIRST 1 (db6, "Db 7")', standbys: [standbyOf('db6')] },
+      false,
+      NAMES.replace('(', '("db6", "Db 7", '),
+    ],
+    [
+      "drops the operator's names once a member streams",
+      WAIT,
+      { sync_names: 'db6, db7', standbys: [standbyOf(P(2))] },
+      false,
+      NAMES,
+    ],
+    ["drops the operator's names on a standby", WAIT, { sync_names: 'db6', is_standby: true }, false, NAMES],
   ];
   for (const [what, keys, facts, isLongAlone, names] of cases) {
     it(what, () => expect(namesWith(keys, facts, { isLongAlone })).to.equal(names));
@@ -45,6 +60,13 @@ describe('synchronous_standby_names', () => {
     const policy = { acknowledgements: 1, minHealthyReplicas: null, leaseMs: 1000, mayBeStale: true };
     const names = 'ANY 1 ("10.0.0.2:5432")';
     expect(namesWith(WAIT, { sync_names: names }, { hasWaited: true }, { policy })).to.equal(names);
+  });
+
+  it("stays the operator's on a server that is alone in its group, also after a restart as a standby", () => {
+    const values = [false, true].map((isStandby) =>
+      namesWith(WAIT, { sync_names: '*', is_standby: isStandby }, {}, { servers: [P(1)] }),
+    );
+    expect(values).to.deep.equal(['*', '*']);
   });
 
   it('omits a server that is being removed', () => {

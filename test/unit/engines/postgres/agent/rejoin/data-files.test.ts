@@ -12,7 +12,10 @@ import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import {
   finishInterruptedMove,
+  linksOf,
+  putDataBack,
   removeData,
+  setDataAside,
   useWalDirectory,
 } from '../../../../../../src/engines/postgres/agent/rejoin/data-files.js';
 import { useSites } from '../../kit.js';
@@ -53,6 +56,22 @@ describe('a database with a tablespace and a separate WAL directory', () => {
     const [aside = ''] = readdirSync(site.workDir);
     for (const file of ['pg_wal/segment', 'pg_tblspc/1/PG_15_1/table'])
       expect(existsSync(join(site.workDir, aside, file)), file).to.equal(true);
+  });
+
+  it('is put back with its WAL and its tablespace, after a clone has taken their places', async () => {
+    const { site, top } = create();
+    const [aside, links] = [join(top, 'aside'), linksOf(site.dataDir)];
+    await setDataAside(site, aside);
+    mkdirSync(join(site.dataDir, 'pg_wal/of-the-clone'), { recursive: true });
+    writeFileSync(join(site.dataDir, 'PG_VERSION'), '15');
+    await useWalDirectory(site, site.dataDir);
+    await putDataBack(site, aside, links);
+    expect(linksOf(site.dataDir)).to.deep.equal(links);
+    expect(['wal', 'fast/PG_15_1', 'data'].map((name) => readdirSync(join(top, name)))).to.deep.equal([
+      ['segment'],
+      ['table'],
+      ['PG_VERSION', 'pg_tblspc', 'pg_wal'],
+    ]);
   });
 
   it('stays where it is if its data directory is a link', async () => {

@@ -1,0 +1,47 @@
+// Moves an adopted standby from the operator's name and slot to Quorate's, without a restart.
+
+import { rmSync } from 'node:fs';
+import type { ServerId } from '../../../../../sentinel/index.js';
+import { queryServer } from '../../host/connect.js';
+import { readOrEmpty } from '../../host/data-directory.js';
+import { slotOf, type Site } from '../../host/site.js';
+import { isDetached, type Facts } from '../../sql/facts.js';
+import { literal } from '../../sql/session.js';
+import { formerSlotFile } from '../server/files.js';
+import type { AgentContext } from './context.js';
+import { isManagedSyncNames } from './standbys.js';
+
+/** Whether a standby still connects under the operator's name for it. */
+export function hasOperatorsLink({ server }: Site, { conninfo }: Facts): boolean {
+  return !conninfo.replaceAll("'", '').includes(` application_name=${server} `);
+}
+
+/** Whether the standby has such a link, and the master is ready for its new name and slot. */
+export function isReadyToRelink(site: Site, facts: Facts, master: Facts): boolean {
+  const { server } = site;
+  if (!hasOperatorsLink(site, facts) || isDetached(facts) || !master.slots.some(({ name }) => name === slotOf(server)))
+    return false;
+  const isAwaited = master.standbys.some(({ sync_state }) => sync_state !== 'async');
+  // The master's commits must not lose a standby that they wait for.
+  return !isAwaited || master.sync_names.includes(`"${server}"`) || isManagedSyncNames(master.sync_names);
+}
+
+/**
+ * Nothing would advance that slot any more. It is on the master, or on the standby from which this one cascaded, and
+ * its copies are dropped with it.
+ */
+export async function dropFormerSlot({ site, log, group }: AgentContext, master: Facts): Promise<void> {
+  const slot = readOrEmpty(formerSlotFile(site));
+  const hasMoved = master.slots.some(({ name, active }) => name === slotOf(site.server) && active);
+  if (slot === '' || !hasMoved) return;
+  const query = `select pg_drop_replication_slot(slot_name) from pg_replication_slots
+    where slot_name = ${literal(slot)} and slot_type = 'physical' and not active`;
+  const dropOn = (server: ServerId) =>
+    queryServer(site, server, (session) => session.query(query)).then(
+      () => true,
+      () => false,
+    );
+  if ((await Promise.all(group().servers.map(dropOn))).includes(false)) return;
+  rmSync(formerSlotFile(site));
+  log.info({ slot }, 'former replication slot dropped');
+}

@@ -1,0 +1,66 @@
+// Data and WAL directories outside the agent's packaged sandbox, or below a directory of root.
+
+import { dirname } from 'node:path';
+import { expect } from 'chai';
+import { InstallSite } from './site.js';
+
+const PSQL = 'cd /; timeout 10 runuser -u postgres -- psql -qAt -c';
+const DROP_INS = '/etc/systemd/system/quorate-postgres.service.d';
+const WAL = '/usr/local/wal';
+const PLACES = [
+  { address: '10.0.0.5', data: '/home/postgres/data', parentOwner: 'postgres' },
+  { address: '10.0.0.6', data: '/usr/local/pgsql/data', parentOwner: 'root' },
+  { address: '10.0.0.7', data: '/data/pgdata', parentOwner: 'root' },
+];
+
+const moveTo = (data: string, parentOwner: string): string => `cd /
+systemctl disable --now redis-server
+systemctl start postgresql@15-main; systemctl stop postgresql@15-main
+install -d -o ${parentOwner} ${dirname(data)}
+mv /var/lib/postgresql/15/main ${data}
+mv ${data}/pg_wal ${WAL}; ln -s ${WAL} ${data}/pg_wal
+pg_conftool 15 main set data_directory ${data}
+systemctl start postgresql@15-main`;
+
+describe('three hosts with PostgreSQL in other directories than those of Debian', function () {
+  this.timeout(400_000);
+  this.bail(true);
+  let site: InstallSite;
+
+  before(async function () {
+    this.timeout(900_000);
+    site = await InstallSite.open(['nftables'], { installed: ['redis-server', 'postgresql', 'nftables'] });
+    await Promise.all(
+      PLACES.map(({ address, data, parentOwner }) => site.host(address).run(moveTo(data, parentOwner))),
+    );
+    await site.installQuorate();
+  });
+  after(() => site?.close());
+
+  it("change nothing if the operator's own drop-in hides the data from the agent", async () => {
+    const first = site.host('10.0.0.5');
+    await first.run(`mkdir ${DROP_INS}; printf '[Service]\\nProtectHome=yes\\n' > ${DROP_INS}/override.conf`);
+    expect((await first.attempt('ts setup --yes')).output).to.match(
+      /\/home\/postgres is not writable there.*Nothing was changed/s,
+    );
+    await first.run(`rm ${DROP_INS}/override.conf; rmdir ${DROP_INS}; test ! -e /etc/quorate/quorate.yaml`);
+  });
+
+  it('form a cluster, and keep their WAL directories', async () => {
+    const first = site.host('10.0.0.5');
+    await first.run(`${PSQL} 'CREATE TABLE orders AS SELECT generate_series(1, 1000)'; ts setup --yes`);
+    for (const host of site.hosts.slice(1)) await site.join(host, first);
+    await site.settle();
+    await site.host('10.0.0.6').run(`ts switchover 10.0.0.6; ${PSQL} 'INSERT INTO orders VALUES (0)'`);
+    for (const { address, data } of PLACES) {
+      await site.host(address).until(`${PSQL} 'SELECT count(*) FROM orders' | grep -x 1001`);
+      expect(await site.host(address).run(`readlink ${data}/pg_wal`)).to.equal(`${WAL}\n`);
+    }
+  });
+
+  it('lose the drop-in with the package', async () => {
+    await site
+      .host('10.0.0.7')
+      .run(`test -e ${DROP_INS}/50-setup-5432.conf; apt-get purge -y quorate; test ! -e ${DROP_INS}`);
+  });
+});
