@@ -48,10 +48,12 @@ describe('three hosts with PostgreSQL in other directories than those of Debian'
 
   it('form a cluster, and keep their WAL directories', async () => {
     const first = site.host('10.0.0.5');
-    await first.run(`${PSQL} 'CREATE TABLE orders AS SELECT generate_series(1, 1000)'; ts setup --yes`);
+    await first.run(`${PSQL} 'CREATE TABLE orders AS SELECT generate_series(1, 1000)'
+      ts setup --yes --virtual-address 10.0.0.100`);
     for (const host of site.hosts.slice(1)) await site.join(host, first);
     await site.settle();
     await site.host('10.0.0.6').run(`ts switchover 10.0.0.6; ${PSQL} 'INSERT INTO orders VALUES (0)'`);
+    await first.until('pg_isready -h 10.0.0.100');
     for (const { address, data } of PLACES) {
       await site.host(address).until(`${PSQL} 'SELECT count(*) FROM orders' | grep -x 1001`);
       expect(await site.host(address).run(`readlink ${data}/pg_wal`)).to.equal(`${WAL}\n`);

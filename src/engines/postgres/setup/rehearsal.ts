@@ -1,7 +1,6 @@
 // Proves that a running server would start again, with the changes that its agent will make.
 
 import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessage } from '../../../platform/errors.js';
 import { asUser } from '../../../platform/users.js';
@@ -27,7 +26,9 @@ export async function rehearseStart(local: Local, session: Session, changes: rea
   if (ofHba !== null) throw refusal(`${heading}: ${ofHba}`, REMEDY);
   const output = await whyNoStart(local, changes);
   if (output === null) return;
-  const [reason = output] = /(?<=(?:LOG|FATAL): +)\S.*/.exec(output) ?? [];
+  // The error in a file is logged before the fatal one, which only names that file.
+  const messages = output.match(/(?<=(?:LOG|FATAL): +)\S.*/g) ?? [];
+  const reason = messages.findLast((each) => !/contains errors|^skipping missing|is shut down/.test(each)) ?? output;
   const place = culpritOf(reason, await session.query(ENTRIES))?.['place'] ?? local.configFile;
   throw refusal(`${heading}: ${place}: ${reason}`, REMEDY);
 }
@@ -39,7 +40,8 @@ export async function rehearseStart(local: Local, session: Session, changes: rea
  */
 async function whyNoStart(local: Local, changes: readonly Change[]): Promise<string | null> {
   const { dataDir, binDir, configFile, owner } = local;
-  const stage = asUser(owner, () => mkdtempSync(join(tmpdir(), 'quorate-rehearsal-')));
+  // The owner may be unable to enter root's TMPDIR.
+  const stage = asUser(owner, () => mkdtempSync('/tmp/quorate-rehearsal-'));
   try {
     asUser(owner, () => {
       for (const name of readdirSync(dataDir).filter((each) => !each.startsWith('postmaster.')))
