@@ -40,7 +40,7 @@ import {
   soleMaster,
   successors,
 } from '../successor/successor.js';
-import { leasableMaster, shouldAbandon, soleObserver } from '../master/abandonment.js';
+import { leasableMaster, shouldAbandon, soleObserver, isStalled } from '../master/abandonment.js';
 import { isFailoverAllowed } from '../master/confirmation.js';
 import { probeNow } from '../probes/probe.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
@@ -148,7 +148,7 @@ function causeToCampaign(state: State): Cause | null {
   if (phase === 'switchover' && isReachable(state, master)) return 'resume';
   if (phase !== 'stable') return isFencedHere(state) ? 'resume' : null;
   if (isEpochSuperseded(state, groupState) || (awaitsToken(state) && presentMaster(state) !== null)) return 'confirm';
-  if (currentPause(state) === null && autoSwitchover(state) !== null) return 'auto-switchover';
+  if (currentPause(state) === null && autoSwitchover(state) !== null && !isStalled(state)) return 'auto-switchover';
   if (dueAmendments(state) !== null && holdsLease(state)) return 'amend';
   const isLost = state.isOdown && isFencedHere(state) && canBeAgreed(state, master);
   return isLost && isFailoverAllowed(state) ? 'failover' : null;

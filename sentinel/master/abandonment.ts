@@ -9,7 +9,7 @@ import { lagBehind } from '../model/position.js';
 import type { Change } from '../model/request.js';
 import { isEnough, localMonitorOf, serversOf } from '../kernel/index.js';
 import { isUnusable } from '../state/health.js';
-import { healthOf, localActivity, positionOf, stableMaster, type State } from '../state/state.js';
+import { healthOf, localActivity, masterHealth, positionOf, stableMaster, type State } from '../state/state.js';
 import { currentPause, currentRestore } from '../maintenance/restrictions.js';
 import { canLead, masterMonitor, needed } from '../members/members.js';
 import { hasNewLink, isHeardByOthers, isNewlyLinked, isPresent } from '../members/presence.js';
@@ -67,12 +67,18 @@ function mayReplace(state: State, server: ServerId): boolean {
 
 /**
  * Whether the local monitor should let its master be replaced: it is down or abandoned, or needs an automatic
- * switchover that this monitor cannot lead.
+ * switchover that this monitor cannot lead or that the master cannot take part in.
  */
 export function shouldAbandon(state: State, master: ServerId): boolean {
   if (isSpared(state, master)) return false;
   if (isUnusable(healthOf(state, master)) || isAbandoned(state, master)) return true;
-  return autoSwitchover(state) !== null && !canLead(state);
+  if (autoSwitchover(state) === null) return false;
+  return isStalled(state) ? isFailoverAllowed(state) : !canLead(state);
+}
+
+/** A master whose disk hangs can neither finish its transactions nor shut down, so only a failover can replace it. */
+export function isStalled(state: State): boolean {
+  return masterHealth(state)?.report?.refusal === 'stalled';
 }
 
 /** Whether the master is local and silent, and keeps its lease and its clients, because no server replaces it now. */

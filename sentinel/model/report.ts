@@ -19,9 +19,9 @@ export type ProbeResult =
 /**
  * Why a server refuses writes although nobody fenced it. `cannot-save`: it cannot write to its own disk; `memory-full`:
  * it may use no more memory; `few-replicas`: fewer replicas are connected than it requires. A replica reports why it
- * would refuse writes as a master; `misconfigured` means that it would lose data or its replicas. Only in watched
- * groups: `locked` against writes, as for a backup; `stalled`: it has committed nothing for too long; `no-connections`:
- * it responds only on connections that it has already.
+ * would refuse writes as a master; `misconfigured` means that it would lose data or its replicas. `stalled`: it
+ * has been unable to commit for too long, as when its disk hangs. Only in watched groups: `locked` against writes, as
+ * for a backup; `no-connections`: it responds only on connections that it has already.
  */
 export type WriteRefusal =
   | 'cannot-save'

@@ -72,6 +72,7 @@ export const COMMANDS: readonly Command[] = [
   [/^close port of server (\d+)$/, ({ world }, [n]) => world.network.closePort(Number(n))],
   [/^close port of monitor (\d+)$/, ({ world }, [n]) => world.network.closeMonitorPort(Number(n))],
   [/^server (\d+) cannot save$/, ({ world }, [n]) => void (world.server(Number(n)).refusal = 'cannot-save')],
+  [/^server (\d+) stalls$/, ({ world }, [n]) => void (world.server(Number(n)).refusal = 'stalled')],
   [
     /^busy monitor (\d+) (\d+)ms$/,
     ({ world }, [n, ms]) => injectFault(world, { kind: 'busyMonitor', n: Number(n), ms: Number(ms) }, 0),

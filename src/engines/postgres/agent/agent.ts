@@ -14,6 +14,7 @@ import { followedBy, isStreaming, type Facts } from '../sql/facts.js';
 import { runJob } from './jobs/run-job.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { Archiving } from './maintenance/archiving.js';
+import { DiskCheck } from './maintenance/disk-check.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
@@ -55,6 +56,7 @@ const OWN_CALL: Call = { leftMs: () => 0, signal: AbortSignal.abort(), send: () 
 export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
+  readonly #disks: DiskCheck;
   readonly #guard: LeaseGuard;
   readonly #reconciler: Reconciler;
   readonly #parameters: ServerParameters;
@@ -115,20 +117,18 @@ export class Agent {
       group,
       rejoin: new Rejoin({ site, log, postmaster }),
     };
+    const leaseMs = (): number => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0;
+    this.#disks = new DiskCheck({ site, leaseMs });
     const watchdog = new Watchdog({
       ...context,
+      disks: this.#disks,
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit,
     });
     this.#context = context;
     this.#watchdog = watchdog;
-    this.#reconciler = new Reconciler({
-      ...context,
-      watchdog,
-      leaseMs: () => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0,
-      changer: () => this.#changer(),
-    });
+    this.#reconciler = new Reconciler({ ...context, watchdog, leaseMs, changer: () => this.#changer() });
     this.#parameters = new ServerParameters(context);
     this.#groupName = config.name;
     this.#guard = new LeaseGuard({
@@ -219,6 +219,8 @@ export class Agent {
     const { site, postmaster, hbaFence, writes } = this.#context;
     switch (command.kind) {
       case 'fence':
+        // Its sessions cannot exit, and a write to pg_hba.conf could block the agent itself.
+        if (this.#disks.isPrimaryHung()) return writes.fenceByKilling();
         await writes.fence();
         // A slow fence may have succeeded after the monitor had escalated. Nobody else would end that suspension.
         postmaster.endSuspension();
@@ -329,6 +331,7 @@ export class Agent {
   #status(process: AgentStatus['process']): AgentStatus {
     const unlisted = unlistedConcern(this.#reported, this.#context.site.server, this.#listed());
     const concerns = [
+      ...this.#disks.concerns(),
       ...this.#reconciler.concerns(),
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,

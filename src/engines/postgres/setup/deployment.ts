@@ -101,7 +101,7 @@ export interface Conversion {
 /** Turns a primary's `synchronous_standby_names` into `postgres.acknowledgements`. Throws AppError E_SETUP. */
 export async function convertSyncNames(session: Session, { settings, receivers }: Survey): Promise<Conversion> {
   const value = settings.synchronous_standby_names;
-  const { count, names } = parseSyncNames(value);
+  const { needed: count, names } = parseSyncNames(value);
   if (count === 0) return { groupKeys: {}, checks: [] };
   const place = await placeOf(session, 'synchronous_standby_names');
   const refuse = (problem: string, remedy: string) =>

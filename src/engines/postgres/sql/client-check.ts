@@ -7,6 +7,8 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
 import { openSession, type Login } from './session.js';
+import { isManagedSyncNames, parseSyncNames, syncNamesAdvice } from './sync-names.js';
+import { offsetOf } from './timeline.js';
 
 export interface ClientCheckOptions {
   readonly server: ServerId;
@@ -28,6 +30,14 @@ const schema = z.object({
   are_databases_read_only: z.boolean(),
   xid_age: z.number(),
   awaited_lsn: z.nullable(z.string()),
+  flushed_lsn: z.string(),
+  sync_names: z.string(),
+  /** Whether commits wait for the synchronous standbys unless a client says otherwise. */
+  is_sync_default: z.boolean(),
+  /** How far each synchronous standby has acknowledged. */
+  acknowledged_lsns: z.array(z.string()),
+  /** Identifies each commit that is waiting for an acknowledgement. */
+  waiting_commits: z.array(z.string()),
 });
 
 export type ClientFacts = z.output<typeof schema>;
@@ -44,6 +54,14 @@ const QUERY = `set search_path = pg_catalog; select json_build_object(
       and line ~* '^default_transaction_read_only=(on|t|y|1)')), false)
     from pg_database where datallowconn and not datistemplate and datname <> 'postgres'),
   'xid_age', (select max(age(datfrozenxid)) from pg_database),
+  'flushed_lsn', pg_current_wal_flush_lsn(),
+  'sync_names', current_setting('synchronous_standby_names'),
+  'is_sync_default', current_setting('synchronous_commit') not in ('local', 'off'),
+  'acknowledged_lsns', array(select case current_setting('synchronous_commit') when 'remote_write' then write_lsn
+      when 'remote_apply' then coalesce(replay_lsn, '0/0') else flush_lsn end
+    from pg_stat_replication where sync_state in ('sync', 'quorum') and flush_lsn is not null),
+  'waiting_commits', array(select concat(pid, ' ', backend_xid, ' ', query_start) from pg_stat_get_activity(null)
+                           where wait_event = 'SyncRep' and wait_event_type = 'IPC' order by query_start limit 20),
   'awaited_lsn', (select pg_current_wal_flush_lsn() from pg_stat_get_activity(null)
                   where wait_event ~* '^wal(write|sync|insert|bufmapping)$' limit 1))`;
 
@@ -88,7 +106,8 @@ export class ClientCheck {
     session.close();
     if (round !== this.#round) return;
     [this.#before, this.concern] = [facts, concern];
-    if (concern === null && facts?.awaited_lsn === null) this.#dueAtMs = timers.nowMs() + QUIET_PERIOD_MS;
+    if (concern === null && facts?.awaited_lsn === null && !isAwaitingStandbys(facts))
+      this.#dueAtMs = timers.nowMs() + QUIET_PERIOD_MS;
   }
 }
 
@@ -106,9 +125,40 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
     const text = `${server} refuses writes to avoid a transaction ID wraparound. End old transactions, and run VACUUM in every database.`;
     return { word: 'wraparound', text, stopsWrites: true };
   }
-  if (facts.awaited_lsn === null || facts.awaited_lsn !== before?.awaited_lsn) return null;
+  if (facts.awaited_lsn === null || facts.awaited_lsn !== before?.awaited_lsn)
+    return syncConcern(server, facts, before);
   const text = `${server} has flushed no WAL for ${PERIOD_MS / 1000} s, although sessions are waiting for it. Check the disk that holds pg_wal.`;
   return { word: 'writes stalled', text, stopsWrites: true };
+}
+
+/** Commits hang if too few standbys match the list, or if those that match acknowledge nothing. */
+function syncConcern(server: ServerId, facts: ClientFacts, before: ClientFacts | null): Concern | null {
+  const { sync_names: names, acknowledged_lsns: standbys, waiting_commits: commits } = facts;
+  const isShort = standbys.length < parseSyncNames(names).needed;
+  const isStuck =
+    before !== null &&
+    (commits.some((commit) => before.waiting_commits.includes(commit)) ||
+      (isAwaitingStandbys(before) && isAwaitingStandbys(facts) && confirmedBy(before) === confirmedBy(facts)));
+  if (!isStuck) return null;
+  const advice = !isShort
+    ? 'its synchronous standbys are connected, but acknowledge nothing. Check their disks and their replay, or restart them.'
+    : isManagedSyncNames(names)
+      ? 'too few of its synchronous standbys are connected. Start them.'
+      : `too few standbys match synchronous_standby_names = '${names.slice(0, 200)}'. ${syncNamesAdvice(names)}`;
+  return { word: 'commits hang', text: `Commits on ${server} do not finish: ${advice}`, stopsWrites: true };
+}
+
+/** Whether a commit is waiting for standbys, or the next one would have to wait for earlier WAL. */
+function isAwaitingStandbys(facts: ClientFacts): boolean {
+  return (
+    facts.waiting_commits.length > 0 || (facts.is_sync_default && confirmedBy(facts) < offsetOf(facts.flushed_lsn))
+  );
+}
+
+/** The offset up to which commits have all the acknowledgements that they need. */
+function confirmedBy({ sync_names: names, acknowledged_lsns: lsns }: ClientFacts): number {
+  const { needed } = parseSyncNames(names);
+  return needed === 0 ? Number.POSITIVE_INFINITY : (lsns.map(offsetOf).toSorted((a, b) => b - a)[needed - 1] ?? 0);
 }
 
 function loginConcern(server: ServerId, error: unknown): Concern {

@@ -37,6 +37,7 @@ export type AgentFlag =
   | 'fenced'
   | 'as-found'
   | 'disk-full'
+  | 'hung'
   | 'replayed'
   | 'unfit'
   | `detached-${number}`;
@@ -95,6 +96,8 @@ const factsSchema = z.object({
   replayed: text,
   replay_age: number,
   startup_wait: text,
+  /** Whether a process of a primary is writing WAL, or waiting for another that does. */
+  is_awaiting_wal: z.boolean(),
   /** The name of the recovery target in effect on a standby. */
   recovery_target: text,
   has_apply_delay: z.boolean(),
@@ -127,6 +130,8 @@ const FACTS_QUERY = `select json_build_object(
   'replayed', pg_last_wal_replay_lsn(),
   'replay_age', extract(epoch from now() - pg_last_xact_replay_timestamp()),
   'startup_wait', (select min(wait_event) from pg_stat_get_activity(null) where backend_type = 'startup'),
+  'is_awaiting_wal', not pg_is_in_recovery() and exists (select from pg_stat_get_activity(null)
+                       where wait_event ~* '^wal(write|sync|insert|bufmapping|initwrite|initsync)$'),
   'recovery_target', case when pg_is_in_recovery() then ${RECOVERY_TARGET_IN_FORCE} end,
   'has_apply_delay', pg_is_in_recovery() and coalesce(current_setting('recovery_min_apply_delay', true), '0') <> '0',
   'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid

@@ -56,7 +56,7 @@ export function reportOf(reading: Reading): ServerReport {
     position: positionOf(location),
     timeline: location.ancestry[0].number,
     isFenced: master === null ? isFenced : null,
-    refusal: hasFlag('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
+    refusal: hasFlag('hung') ? 'stalled' : hasFlag('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
     shortage,
     hasData: true,
     upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },

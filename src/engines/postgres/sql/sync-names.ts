@@ -2,8 +2,8 @@
 
 export interface SyncNames {
   /** How many standbys a commit waits for; 0 for an empty value. */
-  readonly count: number;
-  /** Without their quotes. `*` matches every standby. */
+  readonly needed: number;
+  /** Without their quotes. PostgreSQL ignores their case, and `*` matches every standby. */
   readonly names: readonly string[];
 }
 
@@ -13,10 +13,20 @@ export function parseSyncNames(value: string): SyncNames {
   const names = [...list.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)].map(
     ([bare, quoted]) => quoted?.replaceAll('""', '"') ?? bare,
   );
-  return { count: names.length === 0 ? 0 : Number(count ?? 1), names };
+  return { needed: names.length === 0 ? 0 : Number(count ?? 1), names };
 }
 
 /** Whether a standby's name is one that Quorate assigns: its address and port. */
 export function isMemberName(name: string): boolean {
   return /.:\d+$/.test(name);
+}
+
+/** Whether the value has the form that the agent writes, rather than being the operator's. */
+export function isManagedSyncNames(names: string): boolean {
+  return /^ANY \d+ \(".+:\d+"\)$/.test(names);
+}
+
+/** Advice for a list of the operator's that no standby can satisfy. */
+export function syncNamesAdvice(value: string): string {
+  return `Quorate names each standby by its address and port. To let it maintain the list, run: ts config set postgres.acknowledgements ${parseSyncNames(value).needed}`;
 }

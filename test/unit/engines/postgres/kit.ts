@@ -53,6 +53,7 @@ export function factsOf(change: Partial<Facts> = {}): Facts {
     version: 150_018,
     started: '17.5',
     wal_end: null,
+    is_awaiting_wal: false,
     archive_mode: 'off',
     segment_bytes: 2 ** 24,
     ...ofStandby,

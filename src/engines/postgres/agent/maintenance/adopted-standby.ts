@@ -7,9 +7,9 @@ import { readOrEmpty } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { isDetached, type Facts } from '../../sql/facts.js';
 import { literal } from '../../sql/session.js';
+import { isManagedSyncNames } from '../../sql/sync-names.js';
 import { formerSlotFile } from '../server/files.js';
 import type { AgentContext } from './context.js';
-import { isManagedSyncNames } from './standbys.js';
 
 /** Whether a standby still connects under the operator's name for it. */
 export function hasOperatorsLink({ server }: Site, { conninfo }: Facts): boolean {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { neverSynchronous } from '../../host/keys.js';
 import { awaitedStandbys, type Facts } from '../../sql/facts.js';
 import { identifier } from '../../sql/session.js';
-import { isMemberName, parseSyncNames } from '../../sql/sync-names.js';
+import { isManagedSyncNames, isMemberName, parseSyncNames } from '../../sql/sync-names.js';
 import { NO_STANDBY } from '../server/writes.js';
 import type { AgentContext } from './context.js';
 
@@ -65,11 +65,6 @@ function streamingMembers(context: Pick<AgentContext, 'site' | 'group'>, { stand
   return syncCandidates(context).filter((server) =>
     standbys.some(({ name, state }) => name === server && state === 'streaming'),
   );
-}
-
-/** Whether the value has the form of `syncNamesOf`, rather than being the operator's. */
-export function isManagedSyncNames(names: string): boolean {
-  return /^ANY \d+ \(".+:\d+"\)$/.test(names);
 }
 
 /** Persists and returns whether synchronous replication has been active since it was configured. */

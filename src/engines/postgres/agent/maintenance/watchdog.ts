@@ -8,6 +8,7 @@ import { within } from '../../../../platform/timers.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/local-wal.js';
 import type { AgentContext } from './context.js';
+import type { DiskCheck } from './disk-check.js';
 import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
 
@@ -18,6 +19,7 @@ export interface WatchdogOptions extends AgentContext {
   readonly isGroupKnown: () => boolean;
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
+  readonly disks: DiskCheck;
 }
 
 /** A monitor polls at least every two seconds. */
@@ -57,6 +59,7 @@ export class Watchdog {
     const running = isOurs ? postmaster.running() : null;
     if (running === null) {
       this.facts = null;
+      this.#options.disks.note(null);
       this.loginFailure = null;
       if (isOurs) await postmaster.revive();
       return;
@@ -73,12 +76,13 @@ export class Watchdog {
 
   /** Publishes the status flags to all monitors, through the session's `application_name`. */
   async publishFlags(): Promise<void> {
-    const { site, sessions, writes, group } = this.#options;
+    const { site, sessions, writes, group, disks } = this.#options;
     const session = sessions.quick();
     const flags: AgentFlag[] = [...writes.flags()];
     const epoch = group().detachment?.epoch;
     if (this.#detached?.session === session && this.#detached.epoch === epoch) flags.push(`detached-${epoch}`);
-    if (this.#options.isUnfit()) flags.push('unfit');
+    if (disks.isPrimaryHung()) flags.push('hung');
+    else if (this.#options.isUnfit() || disks.hungDirectory() !== null) flags.push('unfit');
     if (isDiskFull(site)) flags.push('disk-full');
     if (this.#replayed === session) flags.push('replayed');
     const name = agentName(flags);
@@ -116,6 +120,7 @@ export class Watchdog {
       await hbaFence.find();
       const facts = await sessions.facts();
       this.facts = facts;
+      this.#options.disks.note(facts);
       this.loginFailure = null;
       this.standbys.note(facts, site.timers.nowMs());
       postmaster.noteResponse();

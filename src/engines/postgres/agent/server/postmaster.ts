@@ -187,11 +187,15 @@ export class Postmaster {
     return killAll(dataDir, SERVER_PROGRAMS, timers);
   }
 
-  /** The postmaster comes first, so that it starts no further process. */
   suspend(): void {
     this.#hasSuspended = true;
-    signal(this.running()?.pid ?? 0, 'SIGSTOP');
-    for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, 'SIGSTOP');
+    this.signalAll('SIGSTOP');
+  }
+
+  /** The postmaster comes first, so that it starts no further process. */
+  signalAll(name: 'SIGSTOP' | 'SIGKILL'): void {
+    signal(this.running()?.pid ?? 0, name);
+    for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, name);
   }
 
   isSuspended(): boolean {

@@ -113,6 +113,14 @@ export class Writes {
     }
   }
 
+  /** Touches no file. A process that waits for the disk stays until that responds, but runs no further instruction. */
+  fenceByKilling(): void {
+    const { site, log, postmaster } = this.#options;
+    log.warn({ server: site.server }, 'killing a primary whose disk hangs');
+    this.interrupt();
+    postmaster.signalAll('SIGKILL');
+  }
+
   async #stopWrites(): Promise<void> {
     const { site, log, postmaster, sessions, hbaFence } = this.#options;
     const unfences = this.#unfences;

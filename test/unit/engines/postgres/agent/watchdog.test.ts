@@ -17,6 +17,7 @@ describe('the status flags of a PostgreSQL agent', () => {
       writes: { flags: () => [] },
       group: () => ({}),
       isUnfit: () => false,
+      disks: { isPrimaryHung: () => false, hungDirectory: () => null },
     } as unknown as WatchdogOptions);
     const publish = () => watchdog.publishFlags().then(() => 'done', String);
     expect(await Promise.all([publish(), publish()])).to.deep.equal(['Error: canceled', 'Error: canceled']);
