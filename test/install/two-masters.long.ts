@@ -147,9 +147,7 @@ async function install(site: InstallSite, servers: number): Promise<void> {
   const output = await site.host('10.0.0.5').run(`${APP}\n${asTyped('ts setup --allow-passwordless', [])}`);
   for (const [place, host] of site.hosts.entries())
     if (place > 0)
-      await host.run(
-        asTyped(`ts join 10.0.0.5 --allow-passwordless${place < servers ? '' : ' --arbiter'}`, [output]),
-      );
+      await host.run(asTyped(`ts join 10.0.0.5 --allow-passwordless${place < servers ? '' : ' --arbiter'}`, [output]));
   await site.settle();
 }
 

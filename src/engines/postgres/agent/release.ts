@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { pause } from '../../../platform/timers.js';
 import { STAYS_FENCED } from '../../contract/engine.js';
 import { standbySignal } from '../host/data-directory.js';
-import { SLOT_PREFIX, SLOT_WAL_FACTOR } from '../host/site.js';
+import { SLOT_PREFIX } from '../host/site.js';
+import { OWN_SLOT_LIMIT } from '../host/wal-room.js';
 import { followedBy, isDetached, type Facts } from '../sql/facts.js';
 import { firstValue, listOf, literal } from '../sql/session.js';
 import { isManagedSyncNames } from '../sql/sync-names.js';
@@ -90,14 +91,14 @@ async function dropSlots(context: AgentContext, leftMs: LeftMs): Promise<void> {
 
 /** Only the settings that serve failovers, and only if they still have the agent's value. Replication needs the rest. */
 async function restoreSettings({ site, sessions }: AgentContext, keepsSlots: boolean): Promise<void> {
-  const walMegabytes = await sessions.slow().query("select setting from pg_settings where name = 'max_wal_size'");
+  const slotLimit = firstValue(await sessions.slow().query(`select ${OWN_SLOT_LIMIT}`));
   const managed = {
     restart_after_crash: 'off',
     wal_receiver_status_interval: '1',
     wal_receiver_timeout: '10000',
     wal_retrieve_retry_interval: '1000',
     ...(!keepsSlots && {
-      max_slot_wal_keep_size: String(SLOT_WAL_FACTOR * Number(firstValue(walMegabytes))),
+      max_slot_wal_keep_size: slotLimit,
       sync_replication_slots: 'on',
     }),
   };

@@ -54,11 +54,11 @@ function archiveGaps(site: Site): readonly Hazard[] {
 const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
 
 /** SQL for the WAL that a `pg_replication_slots` row retains. */
-export const RETAINED_BYTES =
+const RETAINED_BYTES =
   '(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - restart_lsn)';
 
 /** SQL for the WAL that the server retains regardless of slots. */
-export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
+const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
 
 function retainsWal(slot: string): Advice {
   return {

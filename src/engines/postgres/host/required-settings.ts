@@ -3,9 +3,10 @@
 import * as z from 'zod/mini';
 import { NO_RECOVERY_TARGET } from '../sql/facts.js';
 import { literal, type Session } from '../sql/session.js';
-import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
+import { SLOT_PREFIX, type Site } from './site.js';
 import { isBeingRestored } from './data-directory.js';
 import { listensOnRequiredAddresses, widened, type Listener } from './listening.js';
+import { OWN_SLOT_LIMIT, slotLimitOf } from './wal-room.js';
 
 export interface Change {
   readonly name: string;
@@ -20,6 +21,7 @@ const schema = z.object({
   has_other_slots: z.boolean(),
   /** `listen_addresses` in the files, which the next start will use, and whether ALTER SYSTEM has set it. */
   listens_next: z.nullable(z.object({ value: z.string(), is_altered: z.boolean() })),
+  own_slot_limit: z.nullish(z.string()),
   settings: z.record(z.string(), z.object({ value: z.string(), context: z.string(), source: z.string() })),
 });
 
@@ -27,6 +29,7 @@ const QUERY = `select json_build_object(
   'has_other_slots', exists (select from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')),
   'listens_next', (select json_build_object('value', setting, 'is_altered', sourcefile ~ 'postgresql.auto.conf$')
                    from pg_file_settings where lower(name) = 'listen_addresses' order by seqno desc limit 1),
+  'own_slot_limit', ${OWN_SLOT_LIMIT},
   'settings', (select json_object_agg(name, json_build_object('value', setting, 'context', context, 'source', source))
                from pg_settings where name ~ '^(wal_|max_|hot_standby$|listen_addresses|data_checksums|full_page|restart_after)'))`;
 
@@ -39,7 +42,7 @@ export interface Deployment {
   readonly hasUnmanagedStandbys: boolean;
 }
 
-type Subject = Listener & { readonly settings: Pick<Site['settings'], 'parameters'> };
+type Subject = Listener & Pick<Site, 'dataDir'> & { readonly settings: Pick<Site['settings'], 'parameters'> };
 
 /** Values that are already sufficient are left alone. */
 export async function missingSettings(
@@ -47,10 +50,12 @@ export async function missingSettings(
   session: Session,
   deployment: Deployment,
 ): Promise<readonly Change[]> {
-  const { settings, has_other_slots: hasOtherSlots, listens_next: listensNext } = await session.json(QUERY, schema);
+  const found = await session.json(QUERY, schema);
+  const { settings, listens_next: listensNext, own_slot_limit: own = null } = found;
   const now = (name: string): string => settings[name]?.value ?? '';
   const hosts = Math.max(deployment.hosts, MIN_HOSTS);
-  return rulesOf({ site, hosts, hasOtherSlots, now, listensNext })
+  const wanted = found.has_other_slots ? null : await slotLimitOf(site, Number(now('max_wal_size')));
+  return rulesOf({ site, hosts, slotLimit: { own, wanted }, now, listensNext })
     .filter(([name]) => name !== 'max_wal_senders' || !deployment.hasUnmanagedStandbys)
     .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
     .filter(([name]) => site.settings.parameters?.[name] === undefined)
@@ -59,6 +64,7 @@ export async function missingSettings(
       value: String(value),
       why,
       needsRestart: settings[name]?.context === 'postmaster',
+      ...(value === DEFAULT && { isReset: true }),
     }));
 }
 
@@ -79,13 +85,16 @@ interface Situation {
   readonly site: Subject;
   readonly listensNext: z.output<typeof schema>['listens_next'];
   readonly hosts: number;
-  readonly hasOtherSlots: boolean;
+  /** The agent's `max_slot_wal_keep_size`. None is wanted beside the slots of other programs: it would invalidate them. */
+  readonly slotLimit: { readonly own: string | null; readonly wanted: string | null };
   readonly now: (name: string) => string;
 }
 
 type Rule = readonly [name: string, isMissing: boolean, value: string | number, why: string];
 
-function rulesOf({ site, hosts, hasOtherSlots, now, listensNext }: Situation): readonly Rule[] {
+const DEFAULT = 'DEFAULT';
+
+function rulesOf({ site, hosts, slotLimit, now, listensNext }: Situation): readonly Rule[] {
   const atLeast = (name: string, min: number, why: string): Rule => [name, Number(now(name)) < min, min, why];
   const atMost = (name: string, max: number, why: string): Rule => [
     name,
@@ -96,7 +105,7 @@ function rulesOf({ site, hosts, hasOtherSlots, now, listensNext }: Situation): r
   const exactly = (name: string, value: string, why: string): Rule => [name, now(name) !== value, value, why];
   const walMegabytes = Number(now('max_wal_size'));
   const hasHints = now('wal_log_hints') === 'on' || now('data_checksums') === 'on';
-  const isUnbounded = now('max_slot_wal_keep_size') === '-1' && !hasOtherSlots;
+  const isLimitOurs = slotLimit.own !== null || now('max_slot_wal_keep_size') === '-1';
   // `ts setup` prepares for a virtual address that it adds only after the first restart.
   const awaitsWildcard =
     listensNext?.is_altered === true && listensNext.value === '*' && now('listen_addresses') !== '*';
@@ -116,9 +125,11 @@ function rulesOf({ site, hosts, hasOtherSlots, now, listensNext }: Situation): r
     atLeast('wal_keep_size', walMegabytes, 'a rewind reads the WAL since the last common checkpoint'),
     [
       'max_slot_wal_keep_size',
-      isUnbounded,
-      SLOT_WAL_FACTOR * walMegabytes,
-      'a standby that is down must not fill the disk',
+      isLimitOurs && slotLimit.own !== slotLimit.wanted,
+      slotLimit.wanted ?? DEFAULT,
+      slotLimit.wanted === null
+        ? 'the slots of other programs must not be invalidated'
+        : 'a standby that is down must not fill the disk',
     ],
     exactly('restart_after_crash', 'off', 'a standby takes over faster than the server recovers'),
     atMost('wal_receiver_status_interval', 1, 'the master must detect a lost standby'),

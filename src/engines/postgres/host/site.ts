@@ -72,6 +72,3 @@ export function slotOf(server: ServerId): string {
 
 /** All slots with this prefix belong to Quorate. */
 export const SLOT_PREFIX = 'quorate_';
-
-/** The WAL that such a slot may retain, as a multiple of `max_wal_size`. */
-export const SLOT_WAL_FACTOR = 4;

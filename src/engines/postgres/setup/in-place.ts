@@ -97,11 +97,15 @@ interface Takeover {
 async function planTakeover(local: Local, session: Session, { request, survey, isRestarted, extra }: Takeover) {
   const { owner, dataDir, title } = local;
   const { hba_file: hbaFile } = survey.settings;
-  const changes = await missingSettings({ ...listenerOf(local, request), settings: {} }, session, {
+  const changes = await missingSettings({ ...listenerOf(local, request), dataDir, settings: {} }, session, {
     hosts: 0,
     hasUnmanagedStandbys: survey.is_standby || (await hasUnmanagedStandbys(session, [])),
   });
-  await rehearseStart(local, session, changes);
+  await rehearseStart(
+    local,
+    session,
+    changes.filter(({ isReset }) => isReset !== true),
+  );
   const found = { hbaFile, isStandby: survey.is_standby, isSandboxed: hasAgentUnit(request.directory) };
   const pending = changes.filter(({ needsRestart }) => needsRestart);
   const isWidened = pending.some(({ name }) => name === 'listen_addresses') && isOnNetwork(request);

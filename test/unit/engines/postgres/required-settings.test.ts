@@ -29,12 +29,17 @@ const GOOD = {
 /** The changes for a group of three hosts, as `name=value`; `!` marks those that need a restart. */
 async function missing(
   values: object,
-  { source = 'default', hasOtherSlots = false, hasUnmanagedStandbys = false } = {},
+  { source = 'default', hasOtherSlots = false, hasUnmanagedStandbys = false, own = '' } = {},
 ): Promise<readonly string[]> {
   const rows = Object.entries({ ...GOOD, ...values }).map(([name, value]) => {
     return [name, { value, source, context: name === 'max_wal_senders' ? 'postmaster' : 'sighup' }];
   });
-  const answer = { has_other_slots: hasOtherSlots, listens_next: null, settings: Object.fromEntries(rows) };
+  const answer = {
+    has_other_slots: hasOtherSlots,
+    own_slot_limit: own || null,
+    listens_next: null,
+    settings: Object.fromEntries(rows),
+  };
   const json: Session['json'] = (_sql, schema) => Promise.resolve(schema.parse(answer));
   const changes = await missingSettings(sampleSite(), { json } as Session, { hosts: 3, hasUnmanagedStandbys });
   return changes.map(({ name, value, needsRestart }) => `${name}=${value}${needsRestart ? '!' : ''}`);
@@ -49,7 +54,7 @@ describe('the missing settings', () => {
     [{ wal_log_hints: 'off', data_checksums: 'on' }, []],
     [{ max_wal_senders: '10' }, ['max_wal_senders=15!']],
     [{ wal_keep_size: '0' }, ['wal_keep_size=1024']],
-    [{ max_slot_wal_keep_size: '-1' }, ['max_slot_wal_keep_size=4096']],
+    [{ max_slot_wal_keep_size: '-1' }, ['max_slot_wal_keep_size=+4096']],
     [{ wal_receiver_timeout: '0' }, ['wal_receiver_timeout=10000']],
     [{ wal_receiver_status_interval: '10' }, ['wal_receiver_status_interval=1']],
   ] as const) {
@@ -64,6 +69,14 @@ describe('the missing settings', () => {
 
   it('raise no limit that would stop the replay on a standby outside the group', async () => {
     expect(await missing({ max_wal_senders: '10' }, { hasUnmanagedStandbys: true })).to.deep.equal([]);
+  });
+
+  it('make the limit that the agent has set follow max_wal_size, and lift it for the slots of others', async () => {
+    const [limited, own] = [{ max_slot_wal_keep_size: '4096' }, '+4096'];
+    expect(await missing(limited, { own })).to.deep.equal([]);
+    expect(await missing({ ...limited, max_wal_size: '100' }, { own })).to.deep.equal(['max_slot_wal_keep_size=+400']);
+    expect(await missing(limited, { own, hasOtherSlots: true })).to.deep.equal(['max_slot_wal_keep_size=DEFAULT']);
+    expect(await missing(limited, { hasOtherSlots: true })).to.deep.equal([]);
   });
 
   it('omit settings from the command line, because a restart would not change them', async () => {

@@ -14,7 +14,7 @@ describe('a value of synchronous_standby_names', () => {
     ['first 1 (a)', 1, ['a']],
     ['ANY 3 (a, b, c)', 3, ['a', 'b', 'c']],
   ] as const) {
-    it(`'${value}' waits for ${count}`, () => expect(parseSyncNames(value)).to.deep.equal({ count, names }));
+    it(`'${value}' waits for ${count}`, () => expect(parseSyncNames(value)).to.deep.equal({ needed: count, names }));
   }
 });
 

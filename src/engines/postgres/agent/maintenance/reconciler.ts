@@ -44,6 +44,7 @@ export class Reconciler {
   problem: Problem | null = null;
   readiness: Readiness = { isUnfit: false, concerns: [] };
   readonly #options: ReconcilerOptions;
+  #slotWarnings: readonly Concern[] = [];
   #verified = { started: '', atMs: 0 };
   /** The effective values of the settings that are pending a restart. */
   readonly #former = new Map<string, string>();
@@ -66,7 +67,7 @@ export class Reconciler {
   }
 
   concerns(): readonly Concern[] {
-    const concerns = [...this.#listeningConcerns(), ...this.readiness.concerns];
+    const concerns = [...this.#listeningConcerns(), ...this.readiness.concerns, ...this.#slotWarnings];
     if (this.#undone.size === 0) return concerns;
     const text = `${this.#options.site.server} failed to start with new values of ${[...this.#undone].join(', ')}, so they were reverted. See the server log. To try again, restart quorate-postgres.`;
     return [{ word: null, text }, ...concerns];
@@ -96,7 +97,7 @@ export class Reconciler {
     // Failures are deferred: the first step fails on a full disk, the second until the settings are in effect.
     const noteFailure =
       walEnd === null ? null : await noteOwnTimeline(site, walEnd.timeline).then(() => null, errorMessage);
-    const failure = (await reconcileSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
+    const failure = (await this.#reconcileSlots(facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change).catch((error: unknown) => {
       if (this.problem === PREPARING)
         this.problem = { fault: 'not-ready', detail: `its agent cannot prepare it: ${errorMessage(error)}` };
@@ -108,6 +109,10 @@ export class Reconciler {
     await this.#reconcileSync(facts, change);
     await (facts.is_standby ? this.#reconcileReplication(facts, change) : this.#reconcileForeignSlots(facts));
     if (failure !== null) throw new Error(failure);
+  }
+
+  async #reconcileSlots(facts: Facts): Promise<void> {
+    this.#slotWarnings = await reconcileSlots(this.#options, facts);
   }
 
   /** Rechecks on every run while there are concerns, so that a fix shows immediately. */
