@@ -93,7 +93,7 @@ describe('misconfigured PostgreSQL hosts', () => {
     await lab.shows(first, /its agent cannot log in .*local all postgres peer/);
     writeFileSync(first.server.hbaFile, rules);
     await first.server.run(['pg_ctl', 'reload', '-D', first.server.dataDir]);
-    await lab.settle();
+    await lab.shows(first, /(not promotable.*){2}host shop shop 10.9.0.0/, 60_000);
     expect(await warningsOn(first)).to.include('has logical slots that a failover would lose: feed');
     expect(await warningsOn(lab.host(2)))
       .to.include('is missing the files of installed extensions: elsewhere')

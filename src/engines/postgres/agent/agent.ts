@@ -11,6 +11,7 @@ import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/connect.js';
 import { sharedRulesOf } from '../host/hba.js';
 import { followedBy, isStreaming, type Facts } from '../sql/facts.js';
+import { Fitness } from './fitness/fitness.js';
 import { runJob } from './jobs/run-job.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { Archiving } from './maintenance/archiving.js';
@@ -57,6 +58,7 @@ export class Agent {
   readonly #context: AgentContext;
   readonly #watchdog: Watchdog;
   readonly #disks: DiskCheck;
+  readonly #fitness: Fitness;
   readonly #guard: LeaseGuard;
   readonly #reconciler: Reconciler;
   readonly #parameters: ServerParameters;
@@ -124,12 +126,13 @@ export class Agent {
       disks: this.#disks,
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
-      isUnfit: () => this.#reconciler.readiness.isUnfit,
+      isUnfit: () => this.#reconciler.readiness.isUnfit || this.#fitness.isUnfit(),
     });
     this.#context = context;
     this.#watchdog = watchdog;
     this.#reconciler = new Reconciler({ ...context, watchdog, leaseMs, changer: () => this.#changer() });
     this.#parameters = new ServerParameters(context);
+    this.#fitness = new Fitness(context);
     this.#groupName = config.name;
     this.#guard = new LeaseGuard({
       site,
@@ -152,6 +155,10 @@ export class Agent {
     void this.#repeat(RECONCILE_INTERVAL_MS, async () => {
       if (watchdog.facts === null || postmaster.isRestarting || this.#lastContactAtMs === null) return;
       await this.#parameters.reconcile(watchdog.facts);
+    });
+    void this.#repeat(RECONCILE_INTERVAL_MS, async () => {
+      if (watchdog.facts === null || postmaster.isRestarting || this.#lastContactAtMs === null) return;
+      await this.#fitness.reconcile(watchdog.facts);
     });
     const archiving = new Archiving(context);
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
@@ -333,6 +340,7 @@ export class Agent {
     const concerns = [
       ...this.#disks.concerns(),
       ...this.#reconciler.concerns(),
+      ...this.#fitness.concerns(),
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,
     ];

@@ -1,6 +1,6 @@
 // Read-only inspection of the local data directory.
 
-import { existsSync, readFileSync, readdirSync, statfsSync } from 'node:fs';
+import { accessSync, existsSync, readFileSync, readdirSync, statfsSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { Site } from './site.js';
@@ -49,6 +49,15 @@ export function readOrEmpty(file: string): string {
     return readFileSync(file, 'utf8');
   } catch {
     return '';
+  }
+}
+
+export function isAccessible(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode);
+    return true;
+  } catch {
+    return false;
   }
 }
 

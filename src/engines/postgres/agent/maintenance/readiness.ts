@@ -1,9 +1,10 @@
 // Checks in advance that the local server can be promoted, fenced and rewound.
 
-import { accessSync, constants } from 'node:fs';
+import { constants } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { Concern } from '../../../../../sentinel/index.js';
+import { isAccessible } from '../../host/data-directory.js';
 import { hazardsOf } from '../../host/hazards.js';
 import { programOf, type Site } from '../../host/site.js';
 import { firstValue, type Session } from '../../sql/session.js';
@@ -32,13 +33,13 @@ const FIRST_HBA_ERROR = 'select min(line_number) from pg_hba_file_rules where ty
 export async function readinessOf(site: Site, session: Session): Promise<Readiness> {
   const { server, owner, dataDir, workDir, settings } = site;
   const found = await session.json(QUERY, schema);
-  const unwritable = [found.hba_file, dataDir, join(dataDir, 'pg_wal'), workDir].filter((path) =>
-    isInaccessible(path, constants.R_OK | constants.W_OK),
+  const unwritable = [found.hba_file, dataDir, join(dataDir, 'pg_wal'), workDir].filter(
+    (path) => !isAccessible(path, constants.R_OK | constants.W_OK),
   );
   // This fails if the server cannot read the file.
   const hbaError = await session.query(FIRST_HBA_ERROR).then(firstValue, () => null);
   const hazards = await hazardsOf(site, session).catch(() => []);
-  const missing = PROGRAMS.filter((name) => isInaccessible(programOf(site, name), constants.X_OK));
+  const missing = PROGRAMS.filter((name) => !isAccessible(programOf(site, name), constants.X_OK));
   const rows: readonly (readonly [isFound: boolean, word: string | null, text: string])[] = [
     [
       unwritable.length > 0,
@@ -72,12 +73,3 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
 }
 
 const UNFIT = 'not promotable';
-
-function isInaccessible(path: string, mode: number): boolean {
-  try {
-    accessSync(path, mode);
-    return false;
-  } catch {
-    return true;
-  }
-}

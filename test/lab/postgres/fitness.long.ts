@@ -1,0 +1,103 @@
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { firstValue } from '../../../src/engines/postgres/sql/session.js';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
+import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+describe("a PostgreSQL standby whose host is unlike the master's", () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
+  const set = async ({ server }: PostgresLabHost, name: string, value: string): Promise<void> => {
+    await server.sql(`alter system set ${name} = '${value}'`);
+    await server.sql('select pg_reload_conf()');
+  };
+  const directoryOf = async (name: string): Promise<string> =>
+    firstValue(await master.server.sql(`select setting from pg_config where name = '${name}'`)) ?? '';
+
+  it('is not promotable until it has the libraries, rules and settings that the application uses', async () => {
+    const [fit, unfit] = lab.others(master);
+    const library = join(await directoryOf('PKGLIBDIR'), 'citext.so');
+    const provide = async (host: PostgresLabHost): Promise<void> => {
+      const { home, hbaFile, dataDir } = host.server;
+      const [key, certificate] = [join(home, 'server.key'), join(home, 'server.crt')];
+      mkdirSync(join(home, 'lib'));
+      copyFileSync(library, join(home, 'lib/ours.so'));
+      appendFileSync(hbaFile, 'host shop shop 10.9.0.0/16 scram-sha-256\nhost shop bob fd00::/64 ident map=staff\n');
+      writeFileSync(join(dataDir, 'pg_ident.conf'), 'staff robert bob\n');
+      const request = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', `/CN=${host.number}`];
+      runTool('openssl', [...request, '-keyout', key, '-out', certificate]);
+      runTool('chown', ['postgres', key]);
+      const settings = { dynamic_library_path: `$libdir:${home}/lib`, session_preload_libraries: 'auto_explain' };
+      for (const [name, value] of Object.entries({
+        ...settings,
+        ssl_key_file: key,
+        ssl_cert_file: certificate,
+        ssl: 'on',
+      }))
+        await set(host, name, value);
+    };
+    for (const host of [master, fit]) await provide(host);
+    await master.server.sql(
+      "create function public.same(text, text) returns bool language c as 'ours', 'citext_eq'",
+      APP,
+    );
+    await master.server.sql('create table public.names (name text collate "de-x-icu")', APP);
+    for (const part of [
+      'lacks the library ours',
+      'auto_explain in session_preload_libraries; ssl = on',
+      '"host shop shop 10.9.0.0/16 scram-sha-256"; "host shop bob fd00::/64 ident"',
+    ])
+      await lab.shows(master, new RegExp(`${fit.address} ok.*${unfit.address} not promotable.*${part}`));
+    expect((await tsOn(master, 'switchover', unfit.address)).code).to.equal(1);
+    await provide(unfit);
+    writeFileSync(join(unfit.server.dataDir, 'pg_ident.conf'), '');
+    await lab.shows(master, /runs without "staff robert bob" in pg_ident.conf\. /);
+    writeFileSync(join(unfit.server.dataDir, 'pg_ident.conf'), 'staff robert bob\n');
+    await lab.settle();
+  });
+
+  it("lists the extensions, text search files and locales that its host lacks, but stays ok if the master's does too", async () => {
+    const [standby] = lab.others(master);
+    const share = await directoryOf('SHAREDIR');
+    const empty = join(lab.dir, 'empty');
+    await master.server.sql(
+      `create extension citext schema public; create text search dictionary public.names (template = synonym, synonyms = synonym_sample);
+       create collation public.ours (locale = 'C.utf8'); create table public.sorted (name text collate public.ours);
+       update pg_collation set collcollate = 'xx_XX', collctype = 'xx_XX' where collname = 'ours'`,
+      APP,
+    );
+    mkdirSync(empty);
+    for (const directory of ['extension', 'tsearch_data'].map((name) => join(share, name))) {
+      runTool('mount', ['--bind', empty, directory]);
+      lab.untilRepaired(() => void runTool('umount', [directory]));
+    }
+    const published = ({ server }: PostgresLabHost) =>
+      readFileSync(join(server.dataDir, 'pg_stat_tmp/quorate-profile.json'), 'utf8');
+    const parts = [
+      'the extension citext',
+      'text search file synonym_sample.syn',
+      'locale of the collation public.ours',
+    ];
+    await waitFor(
+      'the profiles',
+      () => lab.hosts.every((host) => parts.every((part) => published(host).includes(part))),
+      30_000,
+    );
+    expect(published(standby)).to.match(/"the collation \\"de-x-icu\\"":"\d/);
+    await lab.settle();
+  });
+
+  it('is passed over in a failover, although the master can no longer be asked', async () => {
+    const [unfit, fit] = lab.others(master);
+    await set(unfit, 'default_transaction_read_only', 'on');
+    await lab.shows(fit, /not promotable.*without default_transaction_read_only = off/);
+    await lab.crash(master);
+    await lab.shows(fit, new RegExp(`master ${fit.address}.*${unfit.address} not promotable`));
+  });
+});
