@@ -73,7 +73,7 @@ export function shouldAbandon(state: State, master: ServerId): boolean {
   if (isSpared(state, master)) return false;
   if (isUnusable(healthOf(state, master)) || isAbandoned(state, master)) return true;
   if (autoSwitchover(state) === null) return false;
-  return isStalled(state) ? isFailoverAllowed(state) : !canLead(state);
+  return isStalled(state) ? isFailoverAllowed(state) && state.config.isKillForbidden !== true : !canLead(state);
 }
 
 /** A master whose disk hangs can neither finish its transactions nor shut down, so only a failover can replace it. */

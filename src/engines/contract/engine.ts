@@ -148,6 +148,8 @@ export interface ReplicationPolicy {
   /** This monitor lacks the lease, so its group state may be old. A master then keeps the replicas that it waits for. */
   readonly mayBeStale: boolean;
   readonly leaseMs: number;
+  /** `allow_kill: false`. */
+  readonly isKillForbidden?: boolean | undefined;
 }
 
 /** One server of a led group, with its own connections. */

@@ -56,6 +56,7 @@ export function engineNotifier(engine: Engine): (state: State) => void {
         acknowledgements: acknowledgementsOf(state).required,
         mayBeStale,
         leaseMs: state.config.lease.lengthMs,
+        ...(state.config.isKillForbidden === true && { isKillForbidden: true }),
       },
     });
   };

@@ -5,14 +5,19 @@ import { succeedOn } from '../../kit/lab/hosts/ts-command.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { freeze, mountDisk } from '../../kit/lab/postgres/disks.js';
 import { signalOne } from '../../kit/lab/postgres/faults.js';
-import { CLIENT_HOST, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 describe('a PostgreSQL master whose commits do not finish', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
+  // Before the lab removes its directories.
+  after(() => lab.hosts.forEach(({ server }) => runTool('umount', ['--lazy', server.home])));
   usePostgresLab(
     {
+      // With the lab's memory-mapped files, the probes would hang too.
+      lines: ['dynamic_shared_memory_type = sysv'],
       prepare: async (hosts) => {
         const [first] = hosts;
         await first?.server.run(['pg_ctl', 'stop', '-D', first.server.dataDir]);
@@ -22,7 +27,6 @@ describe('a PostgreSQL master whose commits do not finish', () => {
     },
     (opened, found) => ([lab, master] = [opened, found]),
   );
-  after(() => lab.hosts.forEach(({ server }) => runTool('umount', ['--lazy', server.home])));
   const hang = ({ server }: PostgresLabHost): (() => void) => {
     const thaw = freeze(server.home);
     lab.untilRepaired(thaw);
@@ -34,6 +38,8 @@ describe('a PostgreSQL master whose commits do not finish', () => {
     await master.server.sql("insert into public.writes values ('before', 1)", APP);
     await lab.awaitSameRows(master);
     const [{ epoch }, [postmaster]] = [await lab.table(other), master.server.pids()];
+    // The first login to a database writes a cache file.
+    await pause(systemTimers, 6000);
     const [, thaw] = [master, other, third].map(hang);
     await lab.shows(other, /^no-writes.*refuses writes \(stalled\).*pg_wal, because the disk does not respond/);
     await pause(systemTimers, 8000);
@@ -58,11 +64,15 @@ describe('a PostgreSQL master whose commits do not finish', () => {
     await master.server.sql('select pg_reload_conf()');
     await lab.shows(other, /^no-writes.* commits hang;.*db5, db6.*run: ts config set postgres.acknowledgements 1/);
     await succeedOn(other, 'config', 'set', 'postgres.acknowledgements', '1');
+    await waitFor('the new list', async () =>
+      JSON.stringify(await master.server.sql('show synchronous_standby_names')).includes(other.name),
+    );
     await lab.settle();
-    await lab.writers.start('following', { on: CLIENT_HOST, servers: lab.servers });
-    await lab.writers.acknowledged('following');
+    await master.server.sql('set synchronous_commit = on; truncate public.writes', APP);
     for (const standby of lab.others(master)) signalOne(standby, 'SIGSTOP', /walreceiver/);
+    const commit = master.server.sql('set synchronous_commit = on; truncate public.writes', APP);
     await lab.shows(other, /^no-writes.* commits hang;.*acknowledge nothing/);
-    await expectSound(lab);
+    await lab.repair();
+    await commit;
   });
 });

@@ -15,6 +15,8 @@ import { waitFor } from '../../kit/wait-for.js';
 describe('PostgreSQL servers whose disks have less room than the slots may retain', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;
+  // Before the lab removes its directories.
+  after(() => lab.hosts.forEach(({ server }) => runTool('umount', ['--lazy', server.home])));
   usePostgresLab(
     {
       lines: ['max_wal_size = 96MB', 'min_wal_size = 32MB'],
@@ -27,7 +29,6 @@ describe('PostgreSQL servers whose disks have less room than the slots may retai
     },
     (opened, found) => ([lab, master] = [opened, found]),
   );
-  after(() => lab.hosts.forEach(({ server }) => runTool('umount', ['--lazy', server.home])));
   const limit = async () => firstValue(await master.server.sql('show max_slot_wal_keep_size'));
 
   /** Fails if a disk gets full. */

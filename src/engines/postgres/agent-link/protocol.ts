@@ -28,6 +28,7 @@ const group = z.object({
       acknowledgements: z.uint32(),
       mayBeStale: z.boolean(),
       leaseMs: z.number(),
+      isKillForbidden: z.optional(z.boolean()),
     }),
   ),
 });

@@ -227,7 +227,7 @@ export class Agent {
     switch (command.kind) {
       case 'fence':
         // Its sessions cannot exit, and a write to pg_hba.conf could block the agent itself.
-        if (this.#disks.isPrimaryHung()) return writes.fenceByKilling();
+        if (this.#disks.isPrimaryHung() && this.#group.policy?.isKillForbidden !== true) return writes.fenceByKilling();
         await writes.fence();
         // A slow fence may have succeeded after the monitor had escalated. Nobody else would end that suspension.
         postmaster.endSuspension();
@@ -243,7 +243,7 @@ export class Agent {
         return writes.demoteSuspended(command.isBlocked);
       case 'kill':
         writes.interrupt();
-        return postmaster.kill();
+        return postmaster.killPromptly();
       case 'dismiss':
         return writes.fencedMs() === null ? hbaFence.dismiss(() => 'true') : undefined;
       case 'unfence':

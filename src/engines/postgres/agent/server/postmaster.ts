@@ -43,6 +43,9 @@ const MAX_RETRY_MS = 30_000;
 /** A server that takes longer to shut down is killed. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
+/** Processes that are not stuck in the kernel exit sooner than this after SIGKILL. */
+const KILL_WAIT_MS = 100;
+
 /** Longer than any fence waits, so that the monitor treats a session that does not end like a silent server. */
 const SESSIONS_END_MS = 10_000;
 
@@ -109,7 +112,7 @@ export class Postmaster {
   async killOrphans(): Promise<boolean> {
     const titles = processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).map(titleOf);
     if (titles.some((title) => title !== '' && !title.startsWith('postgres: '))) return false;
-    if (titles.length > 0) await this.kill();
+    if (titles.length > 0) await this.killPromptly();
     return true;
   }
 
@@ -187,15 +190,25 @@ export class Postmaster {
     return killAll(dataDir, SERVER_PROGRAMS, timers);
   }
 
-  suspend(): void {
-    this.#hasSuspended = true;
-    this.signalAll('SIGSTOP');
+  /**
+   * Like `kill`, but does not wait for a process that a hung disk holds in the kernel. It runs no further instruction,
+   * so it cannot acknowledge a commit.
+   */
+  async killPromptly(): Promise<void> {
+    this.#hasSuspended = false;
+    const isGone = (): boolean => this.#signalAll('SIGKILL') === 0;
+    await pollUntil(this.#options.site.timers, isGone, { timeoutMs: KILL_WAIT_MS, everyMs: 2 });
   }
 
-  /** The postmaster comes first, so that it starts no further process. */
-  signalAll(name: 'SIGSTOP' | 'SIGKILL'): void {
+  suspend(): void {
+    this.#hasSuspended = true;
+    this.#signalAll('SIGSTOP');
+  }
+
+  /** The postmaster comes first, so that it starts no further process. Returns how many there were. */
+  #signalAll(name: 'SIGSTOP' | 'SIGKILL'): number {
     signal(this.running()?.pid ?? 0, name);
-    for (const pid of processesIn(this.#options.site.dataDir, SERVER_PROGRAMS)) signal(pid, name);
+    return processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).filter((pid) => signal(pid, name)).length;
   }
 
   isSuspended(): boolean {

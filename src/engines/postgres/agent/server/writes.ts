@@ -113,12 +113,12 @@ export class Writes {
     }
   }
 
-  /** Touches no file. A process that waits for the disk stays until that responds, but runs no further instruction. */
-  fenceByKilling(): void {
+  /** Writes no file. */
+  fenceByKilling(): Promise<void> {
     const { site, log, postmaster } = this.#options;
     log.warn({ server: site.server }, 'killing a primary whose disk hangs');
     this.interrupt();
-    postmaster.signalAll('SIGKILL');
+    return postmaster.killPromptly();
   }
 
   async #stopWrites(): Promise<void> {
@@ -131,7 +131,7 @@ export class Writes {
     // Single-user mode has no clients, and refuses to start with `standby.signal`.
     if (running?.status === 'single') return;
     void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'cannot write standby.signal'));
-    if (running === null) return postmaster.kill();
+    if (running === null) return postmaster.killPromptly();
     // Recovery can take minutes, during which the server rejects connections.
     const isInTransit = running.status === 'starting' || running.status === 'stopping';
     const isRecovering = running.status === 'standby' || (isInTransit && wasStartedAsStandby(site));
