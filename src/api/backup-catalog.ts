@@ -34,7 +34,9 @@ export function catalogOf(listings: readonly Listing[]): Catalog {
     const { group, method, backups } = response;
     for (const backup of backups) {
       const key = `${group} ${backup.id} ${backup.problem}`;
-      found.set(key, { group, method, ...backup, hosts: [...(found.get(key)?.hosts ?? []), host] });
+      const { hosts = [], archive_gap: gap = null } = found.get(key) ?? {};
+      // A host whose server is down cannot see a gap at the end of the archive.
+      found.set(key, { group, method, ...backup, archive_gap: backup.archive_gap ?? gap, hosts: [...hosts, host] });
     }
   }
   return { backups: [...found.values()].toSorted((a, b) => a.started_at.localeCompare(b.started_at)), warnings };

@@ -28,6 +28,8 @@ const backupDocumentSchema = documentSchema(() => ({
   bytes: number,
   /** Why it cannot be restored, as far as a listing shows. */
   problem: stringOrNull,
+  /** On the newest backup: why the WAL archive does not lead from it to the present. */
+  archive_gap: stringOrNull,
   /** When a scratch server last tried to restore it; null if never. */
   verified_at: stringOrNull,
   /** Why that failed. */
@@ -42,7 +44,7 @@ export const backupSummarySchema = documentSchema(() => ({
   last_verified_at: stringOrNull,
   /** `backup.interval`; null without a schedule. */
   interval_seconds: numberOrNull,
-  /** A failed or overdue backup, or a failed verification, as a sentence. */
+  /** A failed or overdue backup, a failed verification, or a gap in the WAL archive, as a sentence. */
   problem: stringOrNull,
 }));
 export type BackupSummary = Infer<typeof backupSummarySchema>;

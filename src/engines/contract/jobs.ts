@@ -47,6 +47,8 @@ export const backupSchema = z.object({
   bytes: z.number(),
   /** Why it cannot be restored, as far as a listing shows. */
   problem: z.nullable(z.string()),
+  /** On the newest backup: why the archive does not lead from it to the present. */
+  gap: z.optional(z.string()),
 });
 export type Backup = z.output<typeof backupSchema>;
 

@@ -86,10 +86,11 @@ export function dueJob(facts: BackupFacts, snapshotOf: () => GroupSnapshot): Job
     everyMs !== undefined && lastUnixMs < nowUnixMs - ((nowUnixMs - settings.at) % everyMs);
   const last = newest(facts);
   const verified = latest(facts.backups.map(({ verification }) => verification));
-  const needsBackup = isDue(last?.startedUnixMs ?? 0, interval);
+  const needsBackup = last?.gap !== undefined || isDue(last?.startedUnixMs ?? 0, interval);
   const isUnverified = last !== undefined && last.verification === undefined && settings.verify && canVerify(facts);
   const needsProof =
     isUnverified &&
+    last.gap === undefined &&
     (verify_interval === interval ? interval !== undefined : isDue(verified?.atUnixMs ?? 0, verify_interval));
   if (!needsBackup && !needsProof) return null;
   const snapshot = snapshotOf();
@@ -153,7 +154,7 @@ export function backupSummary(facts: BackupFacts): BackupSummary | undefined {
   const timeOf = (backup: Backup | undefined) => (backup === undefined ? null : isoTime(backup.startedUnixMs));
   return {
     last_good_at: timeOf(good.at(-1)),
-    last_verified_at: timeOf(good.findLast(({ verification }) => verification !== undefined)),
+    last_verified_at: timeOf(good.findLast(({ verification, gap }) => verification !== undefined && gap === undefined)),
     interval_seconds: toSeconds(interval),
     problem,
   };
@@ -162,6 +163,12 @@ export function backupSummary(facts: BackupFacts): BackupSummary | undefined {
 /** Without a schedule, the operator has seen the failure of their command. */
 function problemOf(facts: BackupFacts): string | null {
   const { group, settings, nowUnixMs } = facts;
+  const { gap } = newest(facts) ?? {};
+  if (gap !== undefined) {
+    const { problem = null } = lastFailure(facts) ?? {};
+    const next = problem === null ? 'A new backup is about to be taken' : `A new backup has failed ${problem}`;
+    return `${group} cannot be restored up to now: ${gap}. ${next}. See the master's log for the cause.`;
+  }
   const failure = settings.interval === undefined ? undefined : lastFailure(facts);
   if (failure !== undefined)
     return `The backup of ${group} failed at ${isoTime(failure.atUnixMs)}: ${failure.problem}.`;

@@ -75,6 +75,8 @@ interface Started {
 const SCHEDULE_INTERVAL_MS = 2000;
 /** Other programs may add and remove backups. */
 const RELIST_MS = 3_600_000;
+/** A listing of a repository also finds gaps in its archive. */
+const RELIST_REPOSITORY_MS = 60_000;
 const LIST_TIMEOUT_MS = 20_000;
 /** The schedule stays out of the way of a command that consists of several jobs. */
 const AFTER_REQUEST_MS = 60_000;
@@ -317,7 +319,9 @@ export class Jobs implements JobRunner {
       await pause(timers, 0);
       this.#listings.delete(group);
       this.#relistAtMs.set(group, timers.nowMs() + RELIST_MS);
-      if (!this.#mayHaveBackups(this.#configOf(group))) return;
+      const config = this.#configOf(group);
+      if (!this.#mayHaveBackups(config)) return;
+      if (backupMethodOf(config) === 'repository') this.#relistAtMs.set(group, timers.nowMs() + RELIST_REPOSITORY_MS);
       const listedUnixMs = nowUnixMs();
       const { backups = [] } = await this.#execute(
         group,
@@ -427,13 +431,14 @@ function newDocument({ kind }: Job): JobDocument {
 }
 
 function backupDocument(
-  { startedUnixMs, finishedUnixMs, ...backup }: Backup,
+  { startedUnixMs, finishedUnixMs, gap, ...backup }: Backup,
   verification: Attempt | undefined,
 ): BackupDocument {
   return {
     ...backup,
     started_at: isoTime(startedUnixMs),
     finished_at: isoTime(finishedUnixMs),
+    archive_gap: gap ?? null,
     verified_at: verification === undefined ? null : isoTime(verification.atUnixMs),
     verification_problem: verification?.problem ?? null,
   };

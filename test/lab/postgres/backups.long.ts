@@ -3,10 +3,11 @@ import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { addRow, rowsIn } from '../../kit/lab/postgres/numbered-rows.js';
-import { Repository } from '../../kit/lab/postgres/pgbackrest.js';
-import { succeedOn } from '../../kit/lab/hosts/ts-command.js';
+import { Repository, archiveAll } from '../../kit/lab/postgres/pgbackrest.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
 import { type PostgresLab, CLIENT_HOST, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 describe('a PostgreSQL group with pgBackRest', () => {
   let lab: PostgresLab;
@@ -39,6 +40,33 @@ describe('a PostgreSQL group with pgBackRest', () => {
     await addRow(master, 5);
     await succeedOn(master, 'restore', 'latest', '--yes');
     expect(await rowsIn(lab)).to.equal('1 2 5');
+  });
+
+  it('reports WAL that was dropped after a change of master, and takes a new backup', async () => {
+    const hasGap = async () => (await succeedOn(master, 'restore', 'latest', '--dry-run')).includes('has a gap');
+    const archiveRow = (row: number) => addRow(master, row).then(() => archiveAll(master.server));
+    await succeedOn(master, 'backup');
+    await succeedOn(master, 'switchover');
+    master = await lab.settle();
+    await archiveRow(6);
+    expect(await succeedOn(master, 'backup', 'verify')).to.include('can be restored');
+    expect(await hasGap()).to.equal(false);
+    await master.server.sql("alter system set archive_command = 'true'");
+    await archiveAll(master.server);
+    await archiveRow(7);
+    await master.server.sql('alter system reset archive_command');
+    await master.server.sql('select pg_reload_conf()');
+    await waitFor('the gap', hasGap);
+    const status = await tsOn(master, 'status');
+    expect(status.stdout)
+      .to.match(/cannot be restored up to now: the archive lacks/)
+      .and.not.include('verified');
+    await waitFor(
+      'a new backup',
+      async () => !(await tsOn(master, 'status')).stdout.includes('archive lacks'),
+      100_000,
+    );
+    expect(await hasGap()).to.equal(false);
   });
 
   it('raises and lowers max_connections on all servers, and loses no commit', async () => {

@@ -113,7 +113,9 @@ async function findBackup(services: Services, document: GroupDocument, name: str
   }));
   const catalog = catalogOf(await Promise.all(asked));
   const backup = chooseBackup(catalog, { group: document.group, name, isForRestore: true });
-  return { backup, warnings: catalog.warnings.map((warning) => `warning: ${warning}`) };
+  const gap = name === backup.id ? null : backup.archive_gap;
+  const gaps = gap === null ? [] : [`the archive has a gap, and no later commit can be restored: ${gap}`];
+  return { backup, warnings: [...catalog.warnings, ...gaps].map((warning) => `warning: ${warning}`) };
 }
 
 async function planOf(

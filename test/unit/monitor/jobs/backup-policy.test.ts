@@ -58,6 +58,7 @@ describe('the backup schedule', () => {
   const daily = { interval: DAY };
   const cases: readonly (readonly [string, BackupFacts, string, Partial<GroupSnapshot>?])[] = [
     ['starts one backup, on the last replica', factsOf(daily, {}), '7 backup'],
+    ['starts one after a gap in the archive', factsOf({}, { 5: { backups: [on(100, { gap: 'a gap' })] } }), '7 backup'],
     ['prefers backup.host', factsOf({ ...daily, host: '10.0.0.5' }, {}), '5 backup'],
     [
       'uses the master if the tool needs it',

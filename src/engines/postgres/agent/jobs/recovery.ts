@@ -19,6 +19,7 @@ import { namesText } from '../../sql/differences.js';
 import { readerOf } from '../../sql/facts.js';
 import { firstValue, type Session } from '../../sql/session.js';
 import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
+import { archiveGap } from '../pgbackrest/continuity.js';
 import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
 import { Repository, type Catalog } from '../pgbackrest/repository.js';
 import { requireMovable, tablespacesOf } from '../rejoin/data-files.js';
@@ -60,10 +61,14 @@ export async function removeScratch(site: Site): Promise<void> {
 }
 
 export async function verifyBackup(context: JobContext, id: string): Promise<string> {
-  const { corrupt } = await new Repository(context.site, context).describe(id);
+  const repository = new Repository(context.site, context);
+  const { corrupt } = await repository.describe(id);
   if (corrupt.length > 0) throw new Error(`the server had wrong page checksums in ${namesText(corrupt)}`);
   const { text } = await recover(context, id, { fsync: 'off' });
   await removeScratch(context.site);
+  const catalog = await repository.catalog();
+  const gap = catalog.backups.at(-1)?.id === id ? await archiveGap(context.site, repository, catalog) : null;
+  if (gap !== null) throw new Error(`it can be restored, but not up to now: ${gap}`);
   return text;
 }
 

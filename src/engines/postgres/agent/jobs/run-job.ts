@@ -1,7 +1,8 @@
 // Dispatches the agent's jobs.
 
 import { sizeText } from '../../../../platform/values/measure-text.js';
-import type { Job, JobOf, JobResult } from '../../../contract/jobs.js';
+import type { Backup, Job, JobOf, JobResult } from '../../../contract/jobs.js';
+import { archiveGap } from '../pgbackrest/continuity.js';
 import { Repository } from '../pgbackrest/repository.js';
 import type { JobContext } from './context.js';
 import { prepareRestore, preparedRestore, removeScratch, verifyBackup } from './recovery.js';
@@ -14,7 +15,7 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
   context.signal.throwIfAborted();
   switch (job.kind) {
     case 'list':
-      return { text: '', backups: [...(await repository().catalog()).backups] };
+      return { text: '', backups: await listBackups(context, repository()) };
     case 'backup':
       return { text: await backUp(context, repository(), job) };
     case 'expire':
@@ -41,6 +42,12 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
     case 'restart':
       return restartServer(context, job.isMaster);
   }
+}
+
+async function listBackups({ site }: JobContext, repository: Repository): Promise<Backup[]> {
+  const catalog = await repository.catalog();
+  const [gap, newest] = [await archiveGap(site, repository, catalog), catalog.backups.at(-1)];
+  return catalog.backups.map((backup) => (gap !== null && backup === newest ? { ...backup, gap } : backup));
 }
 
 async function backUp(

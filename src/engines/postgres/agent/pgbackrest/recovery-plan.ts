@@ -3,7 +3,7 @@
 
 import { isoTime } from '../../../../platform/values/times.js';
 import { isTime } from '../../../contract/jobs.js';
-import { ancestryOf } from '../../sql/timeline.js';
+import { ancestryOf, type Timeline } from '../../sql/timeline.js';
 import { UNUSED_TIMELINE } from '../server/files.js';
 import type { StoredBackup } from './repository.js';
 
@@ -31,17 +31,21 @@ export function planRecovery(
     return { backup, timeline: backup.timeline };
   }
   const unixMs = name === 'latest' ? Number.POSITIVE_INFINITY : Date.parse(name);
-  const usable = backups.filter(({ problem }) => problem === null);
   const timeline = timelineAt(unixMs, current, histories);
   const ancestry = ancestryOf(timeline, histories.get(timeline) ?? '');
-  const isAncestor = (backup: StoredBackup): boolean =>
-    ancestry.some(
-      ({ number }, index) =>
-        number === backup.timeline && backup.offset <= (ancestry[index - 1]?.begin ?? backup.offset),
-    );
-  const backup = usable.findLast((each) => isAncestor(each) && each.finishedUnixMs + ROUNDING_MS <= unixMs);
+  const backup = lastOnPath(
+    backups.filter((each) => each.finishedUnixMs + ROUNDING_MS <= unixMs),
+    ancestry,
+  );
   if (backup === undefined) throw new Error(`no backup leads to ${name}: see ts backup list`);
   return { backup, timeline };
+}
+
+/** The newest usable backup from which WAL leads to the first of these timelines. */
+export function lastOnPath(backups: readonly StoredBackup[], ancestry: readonly Timeline[]): StoredBackup | undefined {
+  const isAncestor = ({ timeline, offset }: StoredBackup): boolean =>
+    ancestry.some(({ number }, index) => number === timeline && offset <= (ancestry[index - 1]?.begin ?? offset));
+  return backups.findLast((backup) => backup.problem === null && isAncestor(backup));
 }
 
 /**

@@ -163,18 +163,30 @@ export class Repository {
   }
 
   /** The archived history files, by timeline, in ascending order. */
-  async histories({ archive }: Catalog): Promise<ReadonlyMap<number, string>> {
+  async histories(catalog: Catalog): Promise<ReadonlyMap<number, string>> {
     const histories = new Map<number, string>();
-    for (const name of await this.#list(archive, /^[\dA-F]{8}\.history$/gm))
-      histories.set(Number.parseInt(name, 16), `${await this.#run(['repo-get', '--repo=1', `${archive}/${name}`])}\n`);
+    for (const name of await this.historyNames(catalog))
+      histories.set(
+        Number.parseInt(name, 16),
+        `${await this.#run(['repo-get', '--repo=1', `${catalog.archive}/${name}`])}\n`,
+      );
     return histories;
   }
 
+  historyNames({ archive }: Catalog): Promise<readonly string[]> {
+    return this.#list(archive, /^[\dA-F]{8}\.history$/gm);
+  }
+
+  /** The archived segments whose names begin with these 16 digits. */
+  segmentsIn({ archive }: Catalog, directory: string): Promise<readonly string[]> {
+    return this.#list(archive && `${archive}/${directory}`, /^[\dA-F]{24}(?=-)/gm);
+  }
+
   /** The name of the last archived segment, of this timeline or a lower one. */
-  async lastSegment({ archive }: Catalog, timeline: number): Promise<string | undefined> {
-    const directories = await this.#list(archive, /^[\dA-F]{16}$/gm);
+  async lastSegment(catalog: Catalog, timeline: number): Promise<string | undefined> {
+    const directories = await this.#list(catalog.archive, /^[\dA-F]{16}$/gm);
     const last = directories.findLast((name) => Number.parseInt(name.slice(0, 8), 16) <= timeline);
-    return last && (await this.#list(`${archive}/${last}`, /^[\dA-F]{24}(?=-)/gm)).at(-1);
+    return last && (await this.segmentsIn(catalog, last)).at(-1);
   }
 
   /** In ascending order. */

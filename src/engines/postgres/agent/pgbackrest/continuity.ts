@@ -1,0 +1,93 @@
+// Checks that the archive has all WAL since the last backup. PostgreSQL believes its archive command, and pgBackRest
+// reports success for files that it drops at `archive-push-queue-max`.
+
+import { openLocal, using } from '../../host/connect.js';
+import type { Site } from '../../host/site.js';
+import { readerOf } from '../../sql/facts.js';
+import { ancestryOf, historyName, segmentName, segmentOffset, type WalLocation } from '../../sql/timeline.js';
+import { readProgress } from '../server/archive-status.js';
+import { readControl } from '../server/run-program.js';
+import { lastOnPath, latestTimeline } from './recovery-plan.js';
+import type { Catalog, Repository } from './repository.js';
+
+/** The WAL that should be in the archive. */
+export interface ArchivedWal {
+  readonly ancestry: WalLocation['ancestry'];
+  /** The offset at which the first segment begins that may still be on its way. */
+  readonly end: number;
+  readonly segmentBytes: number;
+}
+
+/** Listings of directories that run at once. */
+const BATCH = 8;
+
+/** Why a restore could not reach the present, as a clause; null if it could, or if there is no backup. */
+export async function archiveGap(site: Site, repository: Repository, catalog: Catalog): Promise<string | null> {
+  if (!catalog.backups.some(({ problem }) => problem === null)) return null;
+  const wal = (await reportedWal(site, catalog)) ?? (await listedWal(site, repository, catalog));
+  if (wal === null) return null;
+  const backup = lastOnPath(catalog.backups, wal.ancestry);
+  if (backup === undefined) return `no backup leads to timeline ${wal.ancestry[0].number}`;
+  const needed = segmentsSince(backup.offset, wal);
+  const timeline = Number.parseInt(needed.at(-1)?.slice(0, 8) ?? '0', 16);
+  const lacks = (name: string): string => `the archive lacks the WAL file ${name}, which follows backup ${backup.id}`;
+  const directories = [...new Set(needed.map((name) => name.slice(0, 16)))];
+  for (let index = 0; index < directories.length; index += BATCH) {
+    const batch = directories.slice(index, index + BATCH);
+    const found = new Set((await Promise.all(batch.map((each) => repository.segmentsIn(catalog, each)))).flat());
+    const missing = needed.find((name) => batch.includes(name.slice(0, 16)) && !found.has(name));
+    if (missing !== undefined) return lacks(missing);
+  }
+  const history = historyName(timeline);
+  return timeline > backup.timeline && !(await repository.historyNames(catalog)).includes(history)
+    ? lacks(history)
+    : null;
+}
+
+/** A segment in which a timeline forks is read from the new timeline, which begins with a copy of it. */
+export function segmentsSince(offset: number, { ancestry, end, segmentBytes }: ArchivedWal): readonly string[] {
+  const names: string[] = [];
+  for (let start = offset - (offset % segmentBytes); start < end; start += segmentBytes) {
+    const timeline = ancestry.find(({ begin }) => begin < start + segmentBytes)?.number ?? 1;
+    names.push(segmentName(timeline, start, segmentBytes));
+  }
+  return names;
+}
+
+/** What the master believes it has archived. Null unless the local server runs, and knows that. */
+async function reportedWal(site: Site, { systemId }: Catalog): Promise<ArchivedWal | null> {
+  const { file, segment } = readProgress(site);
+  try {
+    return await using(openLocal(site, { isReplication: true }), async (session) => {
+      const reader = readerOf(session);
+      const [{ segment_bytes: segmentBytes }, { ancestry, ...location }] = [
+        await reader.facts(),
+        await reader.location(),
+      ];
+      const index = ancestry.findIndex(({ number }) => number === Number.parseInt(segment.slice(0, 8), 16));
+      if (index < 0 || Number(location.systemId) !== systemId) return null;
+      // A lost master may have archived beyond the fork, and a history file is archived before its timeline's segments.
+      const fork = ancestry[file === segment ? index - 1 : index]?.begin ?? Number.POSITIVE_INFINITY;
+      const end = Math.min(segmentOffset(segment, segmentBytes), Math.floor(fork / segmentBytes) * segmentBytes);
+      return { ancestry, end, segmentBytes };
+    });
+  } catch {
+    return null;
+  }
+}
+
+/** Without a server, only a gap before the last archived file can be found. */
+async function listedWal(site: Site, repository: Repository, catalog: Catalog): Promise<ArchivedWal | null> {
+  const histories = await repository.histories(catalog);
+  const timeline = latestTimeline(catalog.backups, histories);
+  const last = await repository.lastSegment(catalog, timeline);
+  const segmentBytes = await readControl(site).then(
+    (control) => Number(control('Bytes per WAL segment')),
+    () => 0,
+  );
+  if (last === undefined || !(segmentBytes > 0)) return null;
+  const ancestry = ancestryOf(timeline, histories.get(timeline) ?? '');
+  const isOnTimeline = last.startsWith(historyName(timeline).slice(0, 8));
+  const fork = isOnTimeline ? Number.POSITIVE_INFINITY : ancestry[0].begin - (ancestry[0].begin % segmentBytes);
+  return { ancestry, end: Math.min(segmentOffset(last, segmentBytes), fork), segmentBytes };
+}
