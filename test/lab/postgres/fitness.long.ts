@@ -93,6 +93,20 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
     await lab.settle();
   });
 
+  it('is named if its shutdown does not end, and returns after the advised command', async () => {
+    const [standby] = lab.others(master);
+    const session = standby.server.connect({});
+    lab.untilRepaired(() => session.close());
+    await session.ready;
+    await standby.server.run(['pg_ctl', 'stop', '-W', '-m', 'smart', '-D', standby.server.dataDir]);
+    await lab.shows(master, /has been shutting down for over a minute/, 100_000);
+    const command = /run on its host: (.*?-D \S*\w)/.exec(
+      (await lab.table(master)).notes.map(({ text }) => text).join(' '),
+    );
+    runTool('sh', ['-c', `cd / && ${command?.[1]}`]);
+    await lab.settle();
+  });
+
   it('is passed over in a failover, although the master can no longer be asked', async () => {
     const [unfit, fit] = lab.others(master);
     await set(unfit, 'default_transaction_read_only', 'on');

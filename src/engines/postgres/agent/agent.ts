@@ -363,6 +363,9 @@ export class Agent {
     if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is inspecting it');
     if (this.#foreignMaster !== null && this.#foreignMaster === this.#group.master)
       return otherCluster(site, this.#foreignMaster);
+    // A problem would keep a master from counting as down, so it is named only once it has been replaced.
+    const stuck = (this.#group.master ?? site.server) === site.server ? null : this.#watchdog.stuckStop.problem();
+    if (stuck !== null) return stuck;
     if (postmaster.failure !== null) return notReady(`it failed to start: ${postmaster.failure}`);
     return this.#watchdog.loginFailure === null
       ? this.#reconciler.problem

@@ -11,6 +11,7 @@ import type { AgentContext } from './context.js';
 import type { DiskCheck } from './disk-check.js';
 import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
+import { StuckStop } from './stuck-stop.js';
 
 export interface WatchdogOptions extends AgentContext {
   /** Time of the monitor's last status request. */
@@ -32,6 +33,7 @@ const FENCED_MS = 10_000;
 /** Runs twice a second. It must not contact other hosts or block for long. */
 export class Watchdog {
   readonly standbys: StandbyTracker;
+  readonly stuckStop: StuckStop;
   /** Null while the server is down. */
   facts: Facts | null = null;
   /** Why the agent cannot log in; null when it can. */
@@ -50,6 +52,7 @@ export class Watchdog {
     this.#options = options;
     this.standbys = new StandbyTracker(options.site.timers.nowMs());
     this.#stuckStart = new StuckStart(options);
+    this.stuckStop = new StuckStop(options.site);
   }
 
   async check(): Promise<void> {
@@ -57,6 +60,7 @@ export class Watchdog {
     await rejoin.reconcile();
     const isOurs = !rejoin.isDataUnavailable() && isAdopted(site);
     const running = isOurs ? postmaster.running() : null;
+    this.stuckStop.note(running);
     if (running === null) {
       this.facts = null;
       this.#options.disks.note(null);
