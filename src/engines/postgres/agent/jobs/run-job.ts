@@ -1,5 +1,6 @@
 // Dispatches the agent's jobs.
 
+import { within } from '../../../../platform/timers.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
 import type { Backup, Job, JobOf, JobResult } from '../../../contract/jobs.js';
 import { archiveGap } from '../pgbackrest/continuity.js';
@@ -44,9 +45,18 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
   }
 }
 
-async function listBackups({ site }: JobContext, repository: Repository): Promise<Backup[]> {
+/** A restore needs the list, so a slow or failed check of the archive must not withhold it. */
+const GAP_CHECK_MS = 12_000;
+
+async function listBackups({ site, log }: JobContext, repository: Repository): Promise<Backup[]> {
   const catalog = await repository.catalog();
-  const [gap, newest] = [await archiveGap(site, repository, catalog), catalog.backups.at(-1)];
+  const work = archiveGap(site, repository, catalog);
+  const onTimeout = () => Promise.reject(new Error('timed out'));
+  const gap = await within({ timers: site.timers, timeoutMs: GAP_CHECK_MS, work, onTimeout }).catch((err: unknown) => {
+    log.warn({ err }, 'cannot check the archive for gaps');
+    return null;
+  });
+  const newest = catalog.backups.at(-1);
   return catalog.backups.map((backup) => (gap !== null && backup === newest ? { ...backup, gap } : backup));
 }
 

@@ -24,7 +24,10 @@ const BATCH = 8;
 /** Why a restore could not reach the present, as a clause; null if it could, or if there is no backup. */
 export async function archiveGap(site: Site, repository: Repository, catalog: Catalog): Promise<string | null> {
   if (!catalog.backups.some(({ problem }) => problem === null)) return null;
-  const wal = (await reportedWal(site, catalog)) ?? (await listedWal(site, repository, catalog));
+  const reported = await reportedWal(site, catalog);
+  // A server that has yet to follow the latest timeline would blame each new backup for an old gap.
+  const isCurrent = (reported?.ancestry[0].number ?? 0) >= latestTimeline(catalog.backups, new Map());
+  const wal = isCurrent ? reported : await listedWal(site, repository, catalog);
   if (wal === null) return null;
   const backup = lastOnPath(catalog.backups, wal.ancestry);
   if (backup === undefined) return `no backup leads to timeline ${wal.ancestry[0].number}`;
