@@ -102,7 +102,7 @@ describe('the agent', () => {
     const [master, standby] = await groupOf().startPair();
     chmodSync(standby.files.hbaFile, 0o400);
     await standby.restartAgent({});
-    const { concerns } = await standby.reports('the file', (report) => report.concerns !== undefined);
+    const { concerns } = await standby.reports('the file', (report) => report.concerns?.[0]?.word === 'not promotable');
     expect(concerns?.[0]?.text).to.include(`cannot write ${standby.files.hbaFile}`);
     const remote = master.attach(standby.id);
     const isUnpromotable = async () => answered(await remote.probe(5000)).isUnpromotable === true;

@@ -122,7 +122,7 @@ describe('a WAL archive whose command refuses to overwrite a file', () => {
     rmSync(inArchive('outage'));
     await promote(standby);
     await archiveAll(standby.files);
-    const { concerns } = await standby.reports('the gap', (report) => report.concerns !== undefined);
+    const { concerns } = await standby.reports('the gap', (report) => report.concerns?.[0]?.word === null);
     expect(concerns?.[0]?.text).to.include(`WAL file ${names[0]}`);
   });
 
@@ -162,7 +162,7 @@ describe('a WAL archive whose command refuses to overwrite a file', () => {
     await master.close();
     rmSync(inArchive('outage'));
     await promote(third);
-    const { concerns } = await third.reports('the gap', (report) => report.concerns !== undefined);
+    const { concerns } = await third.reports('the gap', (report) => report.concerns?.[0]?.word === null);
     expect(concerns?.[0]?.text).to.include(`WAL file ${first}`);
     rmSync(/: rm (\S+)\.$/.exec(concerns?.[0]?.text ?? '')?.[1] ?? '');
     await third.reports('no problem', (report) => report.concerns === undefined);
