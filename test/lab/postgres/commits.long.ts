@@ -4,7 +4,6 @@ import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { succeedOn } from '../../kit/lab/hosts/ts-command.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { freeze, mountDisk } from '../../kit/lab/postgres/disks.js';
-import { signalOne } from '../../kit/lab/postgres/faults.js';
 import { type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -69,8 +68,11 @@ describe('a PostgreSQL master whose commits do not finish', () => {
     );
     await lab.settle();
     await master.server.sql('set synchronous_commit = on; truncate public.writes', APP);
-    for (const standby of lab.others(master)) signalOne(standby, 'SIGSTOP', /walreceiver/);
-    const commit = master.server.sql('set synchronous_commit = on; truncate public.writes', APP);
+    for (const { server } of lab.others(master)) {
+      await server.sql('select pg_wal_replay_pause()');
+      lab.untilRepaired(() => server.sql('select pg_wal_replay_resume()'));
+    }
+    const commit = master.server.sql('set synchronous_commit = remote_apply; truncate public.writes', APP);
     await lab.shows(other, /^no-writes.* commits hang;.*acknowledge nothing/);
     await lab.repair();
     await commit;

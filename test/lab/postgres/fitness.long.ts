@@ -7,7 +7,6 @@ import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { tsOn } from '../../kit/lab/hosts/ts-command.js';
 import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
-import { waitFor } from '../../kit/wait-for.js';
 
 describe("a PostgreSQL standby whose host is unlike the master's", () => {
   let lab: PostgresLab;
@@ -63,7 +62,7 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
   });
 
   it("lists the extensions, text search files and locales that its host lacks, but stays ok if the master's does too", async () => {
-    const [standby] = lab.others(master);
+    const [standby, third] = lab.others(master);
     const share = await directoryOf('SHAREDIR');
     const empty = join(lab.dir, 'empty');
     await master.server.sql(
@@ -73,24 +72,24 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
       APP,
     );
     mkdirSync(empty);
-    for (const directory of ['extension', 'tsearch_data'].map((name) => join(share, name))) {
-      runTool('mount', ['--bind', empty, directory]);
-      lab.untilRepaired(() => void runTool('umount', [directory]));
-    }
-    const published = ({ server }: PostgresLabHost) =>
-      readFileSync(join(server.dataDir, 'pg_stat_tmp/quorate-profile.json'), 'utf8');
-    const parts = [
-      'the extension citext',
-      'text search file synonym_sample.syn',
-      'locale of the collation public.ours',
-    ];
-    await waitFor(
-      'the profiles',
-      () => lab.hosts.every((host) => parts.every((part) => published(host).includes(part))),
-      30_000,
+    // Each host has a mount namespace, which its agent and its server share.
+    const hide = ({ server }: PostgresLabHost): void => {
+      const inside = ['--mount', '--target', String(server.pids()[0])];
+      for (const directory of ['extension', 'tsearch_data'].map((name) => join(share, name))) {
+        runTool('nsenter', [...inside, 'mount', '--bind', empty, directory]);
+        lab.untilRepaired(() => void runTool('nsenter', [...inside, 'umount', directory]));
+      }
+    };
+    hide(standby);
+    await lab.shows(
+      master,
+      /not promotable.*it lacks the extension citext; the extension plpgsql; the text search file/,
     );
-    expect(published(standby)).to.match(/"the collation \\"de-x-icu\\"":"\d/);
+    for (const host of [master, third]) hide(host);
     await lab.settle();
+    expect(readFileSync(join(standby.server.dataDir, 'pg_stat_tmp/quorate-profile.json'), 'utf8'))
+      .to.include('text search file synonym_sample.syn')
+      .and.include('locale of the collation public.ours');
   });
 
   it('is named if its shutdown does not end, and returns after the advised command', async () => {

@@ -11,6 +11,7 @@ import { OWN_SLOT_LIMIT } from '../host/wal-room.js';
 import { followedBy, isDetached, type Facts } from '../sql/facts.js';
 import { firstValue, listOf, literal } from '../sql/session.js';
 import { isManagedSyncNames } from '../sql/sync-names.js';
+import { profileFiles } from './fitness/fitness.js';
 import type { AgentContext } from './maintenance/context.js';
 import { dropCopies, isManagedSlotNames } from './maintenance/foreign-slots.js';
 import { dropIdleSlots } from './maintenance/slots.js';
@@ -43,7 +44,13 @@ export async function release(context: AgentContext, mayUnfence: boolean, leftMs
   forgetProgress(site);
   await restoreSettings(context, keepsSlots);
   await hbaFence.remove();
-  const markers = [adoptionFile(site), asFoundMarker(site), originalSettingsFile(site), formerSlotFile(site)];
+  const markers = [
+    adoptionFile(site),
+    asFoundMarker(site),
+    originalSettingsFile(site),
+    formerSlotFile(site),
+    ...profileFiles(site),
+  ];
   for (const file of [...markers, join(site.workDir, 'synchronous'), recordFile(site, 'shared')])
     rmSync(file, { force: true });
   await flush(site.workDir);

@@ -150,6 +150,15 @@ export class Fitness {
   }
 }
 
+/** The files that a release removes. */
+export function profileFiles(site: Site): readonly string[] {
+  return [join(site.dataDir, PUBLISHED), keptFile(site)];
+}
+
+function keptFile({ workDir }: Site): string {
+  return join(workDir, 'master-profile.json');
+}
+
 const standbysSchema = z.array(z.object({ name: z.string(), address: z.nullable(z.string()) }));
 
 const STANDBYS = `select to_json(array(select json_build_object('name', application_name, 'address', client_addr)
@@ -157,7 +166,7 @@ const STANDBYS = `select to_json(array(select json_build_object('name', applicat
 
 /** The last one that was read is kept on disk, and stands in for a master that does not respond. */
 async function mastersProfile(site: Site, master: ServerId): Promise<Profile | null> {
-  const kept = join(site.workDir, 'master-profile.json');
+  const kept = keptFile(site);
   const query = `select encode(pg_read_binary_file('${PUBLISHED}', 0, ${MAX_PROFILE_BYTES}, true), 'base64')`;
   const read = await queryServer(site, master, (session) => session.query(query)).then(firstValue, () => null);
   const profile = parseProfile(Buffer.from(read ?? '', 'base64').toString());
