@@ -29,6 +29,8 @@ export class DiskCheck {
   #isRunning = false;
   #dueAtMs = 0;
   #isStandby = false;
+  /** The verdict is for this time, so that a pause of the agent itself does not count against the disk. */
+  #notedAtMs = 0;
   /** The flushed end of the WAL, and when it last moved. */
   #wal = { lsn: '', sinceMs: 0 };
   /** Since when sessions have been waiting for the WAL without its end moving. */
@@ -41,6 +43,7 @@ export class DiskCheck {
   /** Call it with each reading of the running server, and with null while there is none. It never blocks. */
   note(facts: Facts | null): void {
     const nowMs = this.#options.site.timers.nowMs();
+    this.#notedAtMs = nowMs;
     if (facts === null) return void (this.#awaitedSinceMs = null);
     const lsn = facts.wal_end?.lsn ?? '';
     const hasMoved = lsn !== this.#wal.lsn;
@@ -61,7 +64,7 @@ export class DiskCheck {
    */
   hungDirectory(): string | null {
     const { site, leaseMs } = this.#options;
-    const nowMs = site.timers.nowMs();
+    const nowMs = this.#notedAtMs;
     const limitMs = Math.max(MIN_HANG_MS, 3 * leaseMs()) / (this.#isStandby ? 2 : 1);
     if (nowMs - (this.#awaitedSinceMs ?? nowMs) >= limitMs) return walDirectory(site);
     if (this.#pending === null || nowMs - this.#pending.sinceMs < limitMs) return null;
