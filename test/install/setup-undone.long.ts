@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { DebianHost } from './debian-host.js';
-import { InstallSite } from './site.js';
+import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 /** What an operator would compare. The order of the settings is not stable. */
 const STATE = `cat /etc/redis/redis.conf; find /etc/redis /etc/quorate /var/lib/quorate -type f | sort
@@ -39,5 +39,33 @@ describe('ts setup on a stock host', function () {
     await host.until('redis-cli -e SET restarted yes');
     await host.run('ts setup --yes');
     expect(await host.run('REDISCLI_AUTH=$(cat /etc/quorate/redis-password) redis-cli GET kept')).to.equal('yes\n');
+  });
+});
+
+const PSQL = 'cd /; runuser -u postgres -- psql -XAtc';
+
+const POSTGRES_STATE = `cat /etc/postgresql/15/main/pg_hba.conf /var/lib/postgresql/15/main/postgresql.auto.conf
+ls /etc/postgresql/15/main /var/lib/postgresql/15; find /etc/quorate /var/lib/quorate -type f; nft list tables
+${PSQL} "select pg_is_in_recovery(), array(select rolname from pg_roles order by 1), (select count(*) from pg_replication_slots)"`;
+
+describe('ts setup on a stock host with PostgreSQL', function () {
+  this.timeout(600_000);
+  let site: InstallSite;
+
+  after(() => site?.close());
+
+  it('takes the server back from its agent if it is interrupted', async () => {
+    site = await InstallSite.open(POSTGRES_PACKAGES, { hosts: 1 });
+    const host = site.host('10.0.0.5');
+    await host.run('apt-get install -y postgresql');
+    await site.installQuorate();
+    const before = await host.run(POSTGRES_STATE);
+    // The command is held until the agent has prepared the server, so that it cannot end before the signal.
+    const { output } = await host.attempt(`ts setup --yes & command=$!
+      until systemctl is-active --quiet quorated; do sleep 0.05; done; kill -STOP $command
+      until ts show server > /dev/null 2>&1; do sleep 0.5; done; kill -TERM $command; kill -CONT $command; wait $command`);
+    expect(output).to.match(/interrupted.*\nNothing was changed/);
+    expect(await host.run(POSTGRES_STATE)).to.equal(before);
+    await host.run(`systemctl restart postgresql; ${PSQL} 'create table later ()'`);
   });
 });

@@ -39,7 +39,7 @@ export interface RedisEngineOptions extends MasterLimitsOptions, Resolving {
   readonly addresses?: Addresses;
 }
 
-type Addresses = Pick<EngineSettings, 'virtualAddresses' | 'readerAddresses' | 'addressMode'>;
+type Addresses = Pick<EngineSettings, 'virtualAddresses' | 'readerAddresses' | 'addressMode' | 'addressHooks'>;
 
 /** Throws `E_CONFIG` if a certificate or key cannot be read. */
 export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSettings> {
@@ -113,8 +113,10 @@ export function createRedisEngine(options: RedisEngineOptions): Engine<EngineSet
 }
 
 /** Hooks may route an address to a host without giving it to the host, as a cloud's NAT does. */
-function addressesOnHosts({ virtualAddresses = [], readerAddresses = [], addressMode }: Addresses): readonly string[] {
-  return addressMode === 'hooks' ? [] : [...virtualAddresses, ...readerAddresses].map(({ address }) => address);
+function addressesOnHosts(addresses: Addresses): readonly string[] {
+  const { virtualAddresses = [], readerAddresses = [], addressMode, addressHooks } = addresses;
+  const isTranslated = addressMode === 'hooks' && addressHooks?.assign !== true;
+  return isTranslated ? [] : [...virtualAddresses, ...readerAddresses].map(({ address }) => address);
 }
 
 function readTls(tls: RedisTls) {

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
@@ -84,7 +84,9 @@ export class PostgresSetup {
 
   async joinWords(): Promise<readonly string[]> {
     const { token } = JSON.parse(await this.fleet.order(1, 'invite', '--json')) as { token: string };
-    return ['join', this.fleet.address(1), token];
+    const file = join(this.fleet.dir, `token-${token.slice(0, 8)}`);
+    writeFileSync(file, token, { mode: 0o600 });
+    return ['join', this.fleet.address(1), '--token-file', file];
   }
 
   async close(): Promise<void> {

@@ -45,7 +45,9 @@ export async function handOverStep(local: Local, session: Session, found: Found)
   const undo = async (): Promise<void> => {
     if (isAdopted(local) && isRunning(local)) await withSession(local, (each) => requireUnmoved(each, found));
     if (found.isSandboxed) await stopAgent();
-    if (!isAdopted(local)) return;
+    // A release ends the adoption, but keeps the role and the settings that replication needs.
+    const isChanged = asUser(owner, () => contents.some(([file, content]) => !readFileSync(file).equals(content)));
+    if (!isAdopted(local) && !isChanged) return;
     const leave = become(owner);
     await restoreFiles().finally(leave);
     if (!isRunning(local)) await control(local, 'start');

@@ -242,6 +242,13 @@ function hasSameLayout({ dataDir, configFile }: Local, master: Description): boo
 function configCopies(local: Local, master: Description | undefined): readonly NewFile[] {
   if (master === undefined || !hasSameLayout(local, master)) return [];
   const { configFile, owner } = local;
+  const escaping = Object.keys(master.files).find((name) => !name.endsWith('.conf') || name.split('/').includes('..'));
+  if (escaping !== undefined) {
+    throw refusal(
+      `the invitation names ${JSON.stringify(escaping)}, which is no configuration file below ${dirname(configFile)}`,
+      'It was not made by ts invite. See docs/guides/secret.md#after-a-leak',
+    );
+  }
   return Object.entries(master.files)
     .map(([name, text]) => ({ path: join(dirname(configFile), name), text, mode: 0o640, owner }))
     .filter(({ path }) => existsSync(dirname(path)));

@@ -30,8 +30,8 @@ describe("the files that the master's PostgreSQL configuration names", () => {
   }
 
   /** What a host with the files `own` is refused for; null if it may join. */
-  async function lacking(masters: Files, own: Files = {}, configFile = CONF): Promise<string | null> {
-    const description = postgresSetup.describe?.(install(masters, CONF));
+  async function lacking(masters: Files, own: Files = {}, configFile = CONF, forged = {}): Promise<string | null> {
+    const description = { ...(postgresSetup.describe?.(install(masters, CONF)) as object), ...forged };
     const group = install(own, configFile);
     const [found] = await postgresSetup.find({ configFiles: [at()], known: [{ group, port: 5432 }] });
     if (found === undefined) throw new Error('found no server');
@@ -51,6 +51,11 @@ describe("the files that the master's PostgreSQL configuration names", () => {
     expect(await lacking(masters)).to.equal("~/etc/it's.crt (ssl_cert_file), ~/etc/a.key (ssl_key_file)");
     expect(await lacking(masters, { "etc/it's.crt": '', 'etc/a.key': '' })).to.equal(null);
     expect(await lacking({ [CONF]: `ssl = off\n${lines}` })).to.equal(null);
+  });
+
+  it('are never written outside the directory of the configuration', async () => {
+    const files = { '../../.profile.conf': '' };
+    expect(await lacking({ [CONF]: '' }, {}, CONF, { files })).to.include('is no configuration file below');
   });
 
   it('need not be there if a clone includes them, or a later line overrides them', async () => {
