@@ -105,7 +105,13 @@ async function planFiles(host: Host, options: JoinOptions, content: Content, add
   }
   if (host.own !== null) return text;
   const dataDir = options.dataDir === undefined ? undefined : resolve(options.dataDir);
-  const ofInviter = { name: undefined, listen: undefined, http_names: undefined, watchdog_device: undefined };
+  const ofInviter = {
+    name: undefined,
+    listen: undefined,
+    patroni_ports: undefined,
+    http_names: undefined,
+    watchdog_device: undefined,
+  };
   text.setAll(['monitor'], {
     takeover_from: undefined,
     'tls.resp_cert_file': undefined,
