@@ -235,6 +235,7 @@ describe('three stock servers that listen only on loopback', function () {
     await server.run(['pg_ctl', 'restart', '-s', '-D', server.dataDir, '-l', server.logFile], fleet.inside(1));
     expect(await undoSteps(steps)).to.deep.equal([]);
     expect(state()).to.deep.equal(before);
+    expect(readdirSync(`${server.dataDir}.quorate`)).to.deep.equal(['server.log']);
     await server.run(['pg_ctl', 'restart', '-s', '-D', server.dataDir, '-l', server.logFile], fleet.inside(1));
     await server.sql("insert into public.writes values ('undone', 1)", APP);
     expect(await site.value(1, "select count(*) from pg_roles where rolname = 'quorate'")).to.equal('0');

@@ -48,7 +48,7 @@ export async function surveyOf(local: Local, session: Session): Promise<Survey> 
       `${local.title} is supervised by ${supervisor}, and two supervisors could each promote a server`,
       /^patroni/i.test(supervisor)
         ? 'Run patronictl pause --wait, so that PostgreSQL keeps running. Then run systemctl disable --now patroni on every host, and repeat the command.'
-        : /^repmgr/.test(supervisor)
+        : supervisor.startsWith('repmgr')
           ? 'Run systemctl disable --now repmgrd on every host, and repeat the command. Replication continues without it.'
           : 'Run PostgreSQL without it on every host, and repeat the command.',
     );

@@ -1,13 +1,12 @@
 // The steps that give a server to its agent. The agent makes most changes itself, so undoing them takes the server back.
 
 import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { mkdir, rm, rmdir } from 'node:fs/promises';
+import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { restore, stepsAs, type Step } from '../../../platform/files/steps.js';
 import { asUser, become } from '../../../platform/users.js';
 import { namesIn } from '../agent/clone/clone-directory.js';
-import { adoptionFile, isAdopted } from '../agent/rejoin/copy-data.js';
-import { asFoundMarker } from '../agent/server/files.js';
+import { isAdopted } from '../agent/rejoin/copy-data.js';
 import { SERVER_PROGRAMS, worksIn } from '../agent/server/processes.js';
 import { readPidFile, standbySignal } from '../host/data-directory.js';
 import { SLOT_PREFIX } from '../host/site.js';
@@ -17,10 +16,10 @@ import { runProgram } from './installations.js';
 import { control, withSession, type Local } from './local.js';
 
 /** Undoing it keeps a database that was set aside there. */
-export function workDirSteps({ workDir, owner }: Local): readonly Step[] {
+export function workDirSteps(local: Local): readonly Step[] {
+  const [{ workDir, owner }, cleanWorkDir] = [local, workDirCleaner(local)];
   const undo = async (): Promise<void> => {
-    for (const name of namesIn(workDir).filter((each) => !/^replac(?:ed-|ing)/.test(each)))
-      await rm(join(workDir, name), { recursive: true });
+    cleanWorkDir();
     if (existsSync(workDir) && namesIn(workDir).length === 0) await rmdir(workDir);
   };
   const step = { text: `create ${workDir}`, apply: () => mkdir(workDir, { mode: 0o700 }), undo };
@@ -39,6 +38,7 @@ export async function handOverStep(local: Local, session: Session, found: Found)
   const hadRole = (await session.query("select from pg_roles where rolname = 'quorate'")).length > 0;
   const files = [found.hbaFile, join(dataDir, 'postgresql.auto.conf')].filter((file) => existsSync(file));
   const contents = asUser(owner, () => files.map((file) => [file, readFileSync(file)] as const));
+  const cleanWorkDir = workDirCleaner(local);
   const restoreFiles = async (): Promise<void> => {
     for (const [file, content] of contents) await restore(file, content);
   };
@@ -54,17 +54,18 @@ export async function handOverStep(local: Local, session: Session, found: Found)
     await withSession(local, (each) => takeBack(each, { ...found, hadRole }));
     // Only now, because a promotion fails without the file.
     if (!found.isStandby) asUser(owner, () => rmSync(standbySignal(local), { force: true }));
-    forgetAdoption(local);
+    cleanWorkDir();
   };
   return { text: `hand ${title} over to the agent quorate-postgres`, apply: () => Promise.resolve(), undo };
 }
 
 /** For a server whose data a clone replaces. It must be the last step. */
 export function cloneStep(local: Local, isSandboxed: boolean): Step {
+  const cleanWorkDir = workDirCleaner(local);
   const undo = async (): Promise<void> => {
     if (isSandboxed) await stopAgent();
     if (isRunning(local)) await control(local, 'stop');
-    forgetAdoption(local);
+    cleanWorkDir();
   };
   return { text: `hand ${local.dataDir} over to the agent quorate-postgres`, apply: () => Promise.resolve(), undo };
 }
@@ -102,7 +103,15 @@ async function takeBack(
   if (isCreated) await session.query('drop owned by quorate; drop role quorate');
 }
 
-function forgetAdoption(local: Local): void {
-  for (const file of [adoptionFile(local), asFoundMarker(local)])
-    asUser(local.owner, () => rmSync(file, { force: true }));
+/**
+ * Returns a function that removes what has been added to the work directory since, except a database that was set aside.
+ * A later agent would otherwise act on it, as by fencing the server for a lease that has expired.
+ */
+function workDirCleaner({ workDir, owner }: Local): () => void {
+  const before = namesIn(workDir);
+  const isAdded = (name: string): boolean => !before.includes(name) && !/^replac(?:ed-|ing)/.test(name);
+  return () =>
+    asUser(owner, () => {
+      for (const name of namesIn(workDir).filter(isAdded)) rmSync(join(workDir, name), { recursive: true });
+    });
 }

@@ -29,7 +29,7 @@ export function replaceFile(file: string, text: string): Promise<void> {
 }
 
 /** Exists from the adoption of a running primary until a monitor first fences or unfences it. */
-export function asFoundMarker({ workDir }: Pick<Site, 'workDir'>): string {
+export function asFoundMarker({ workDir }: Site): string {
   return join(workDir, 'as-found');
 }
 
