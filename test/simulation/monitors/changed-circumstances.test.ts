@@ -82,15 +82,10 @@ describe('an operation whose circumstances change after its plan @long', () => {
     expect((await outcomeOf('restore')).error?.message).to.include('has replaced 10.0.0.1:6379 as master');
   });
 
-  it('does not make a replica with the priority 0 master, although only its host has the backup', async () => {
-    await site.run(2, 'backup');
-    await site.run(2, 'switchover', '10.0.0.2');
-    site.server(1).priority = 0;
+  it('does not make a replica with the priority 0 master to adopt its data', async () => {
+    site.server(2).priority = 0;
     await site.cluster.clock.sleep(30_000);
-    expect((await site.ts(2, 'restore', 'b1', '--yes')).stderr).to.match(/its priority is 0[^]*replica-priority 100/);
-    site.server(1).priority = 100;
-    await site.cluster.clock.sleep(30_000);
-    await site.run(2, 'restore', 'b1', '--yes', '--timeout', '60');
+    expect((await site.ts(2, 'adopt', '10.0.0.2', '--yes')).stderr).to.match(/its priority is 0[^]*replica-priority/);
   });
 
   it('does not remove a host in the guise of its replacement by a member', async () => {

@@ -7,7 +7,7 @@ import { findField, parseWhole } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
-import { blindSpots, differences, digestOf, readLikeness, type Likeness, type OwnLogin } from './likeness.js';
+import { blindSpots, differences, readLikeness, type Likeness, type OwnLogin } from './likeness.js';
 
 export interface Reading {
   readonly instance: string;
@@ -36,8 +36,6 @@ const TIMEOUT_MS = 2000;
 export class Comparison {
   readonly #auth: RedisAuth;
   readonly #members = new Map<ServerId, Member>();
-  /** Those of all passwords that Quorate has had. */
-  readonly #digests = new Set<string>();
   readonly #master: { recorded: ServerId | null; seen: ServerId | null } = { recorded: null, seen: null };
   /** The last reading of a master. */
   #reference: Likeness | null = null;
@@ -107,9 +105,7 @@ export class Comparison {
   }
 
   #login(): OwnLogin {
-    const { user, password, passwords = password === null ? [] : [password] } = this.#auth;
-    for (const each of passwords) this.#digests.add(digestOf(each));
-    return { user: user ?? 'default', digests: this.#digests };
+    return { user: this.#auth.user ?? 'default' };
   }
 
   #noteAsMaster(server: ServerId, member: Member, { instance, rejections, likeness }: Reading): readonly Finding[] {

@@ -112,7 +112,6 @@ export function digestOf(password: string): string {
 /** What is known about Quorate's own login, which differs among the servers during a rotation. */
 export interface OwnLogin {
   readonly user: string;
-  readonly digests: ReadonlySet<string>;
 }
 
 /** What the server lacks. It may have more than its master, so that a change can begin with the replicas. */
@@ -168,7 +167,8 @@ function usersLacked(own: Likeness, master: Likeness, login: OwnLogin): readonly
   const lacks = ([name, wanted]: readonly [string, User]): string | null => {
     const user = ours.get(name);
     if (user === undefined) return "lacks the master's user";
-    const digests = wanted.digests.filter((digest) => name !== login.user || !login.digests.has(digest));
+    // Quorate has logged in to both. During a rotation, not every monitor knows the other password yet.
+    const digests = name === login.user ? [] : wanted.digests;
     if (!user.isOpen && (wanted.isOpen || digests.some((digest) => !user.digests.includes(digest))))
       return 'refuses a password that the master accepts for the user';
     // The audit tests the rights of a user that only Quorate has.

@@ -14,7 +14,7 @@ import {
   type Preparation,
   type ReplicaRequest,
 } from '../../contract/setup.js';
-import { blindSpots, differences, digestOf, readLikeness, type Likeness } from '../audit/likeness.js';
+import { blindSpots, differences, readLikeness, type Likeness } from '../audit/likeness.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
@@ -165,8 +165,7 @@ async function readMaster({ conf }: Inspected, { group: { servers, auth, tls }, 
 /** The password of Quorate's own user is about to be set. */
 function comparisonOf({ title, likeness }: Inspected, master: Likeness | undefined, wanted: RedisAuth): string[] {
   if (master === undefined) return [];
-  const digests = new Set(wanted.password === null ? [] : [digestOf(wanted.password)]);
-  const login = { user: wanted.user ?? 'default', digests };
+  const login = { user: wanted.user ?? 'default' };
   return [
     ...differences(likeness, master, login).map(
       ({ problem, hint }) => `Check: ${title} will be not promotable, because it ${problem}; ${hint}`,

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { blindSpots, differences, type Likeness } from '../../../../../src/engines/redis/audit/likeness.js';
 
 const USER = { isOpen: false, digests: ['old'], patterns: '~app:*', commands: '+@read' };
-const LOGIN = { user: 'default', digests: new Set(['old', 'new']) };
+const LOGIN = { user: 'default' };
 const STOCK: Likeness = {
   release: 700,
   users: new Map(),
@@ -24,7 +24,7 @@ describe('the comparison of a Redis replica with its master', () => {
     ['a newer module', search(3), search(2), null],
     ['an older release', { release: 602 }, {}, 'runs an older release than the master'],
     ["a rotation of Quorate's password", user('default'), user('default', { digests: ['old', 'new'] }), null],
-    ['another password of that user', user('default'), user('default', { digests: ['old', 'other'] }), 'refuses a'],
+    ['a second password of another user', user('app'), user('app', { digests: ['old', 'other'] }), 'refuses a'],
     ['a password where the master needs none', user('app'), user('app', { isOpen: true }), 'refuses a'],
     ['fewer keys in a newer release', { ...user('app', { patterns: '' }), release: 702 }, user('app'), 'other rights'],
   ] as const) {
