@@ -236,14 +236,20 @@ export class InstallSite {
   }
 }
 
+/** A command that fails, or has nothing to change, ends without the question. */
+const AWAIT_QUESTION = "until grep -qE 'Continue[?]|^Script done' $typed; do sleep 0.1; done";
+
 /**
- * Copies the token from the earlier output, and answers the question of `ts setup` and `ts join` on a terminal. Waits for
+ * Copies the token from the earlier output, and answers the questions of `ts setup` and `ts join` on a terminal. Waits for
  * a table to be healthy, because one late response of a server makes `ts show` exit with 1.
  */
 export function asTyped(script: string, outputs: readonly string[]): string {
   const token = tokenIn(outputs.join('')) ?? '';
   return script
     .replace(/^ts setup.*/gm, "echo y | script -qec '$&' /dev/null")
-    .replace(/^ts join.*/gm, `printf '${token}\\ny\\n' | script -qec '$&' /dev/null`)
+    .replace(
+      /^ts join.*/gm,
+      (command) => `typed=$(mktemp); { echo ${token}; ${AWAIT_QUESTION}; echo y; } | script -qefc '${command}' $typed`,
+    )
     .replace(/^ts show \w+$/gm, 'until $&; do sleep 0.2; done');
 }

@@ -35,8 +35,7 @@ export async function withConsent<T>(
 export async function ask(io: Io, question: string): Promise<string | null> {
   const terminal = io.openTerminal?.() ?? null;
   if (terminal === null) return null;
-  // The terminal edits the line itself. It then delivers one line at a time, and keeps the next for the next question.
-  const lines = createInterface({ input: terminal.input, output: terminal.output, terminal: false });
+  const lines = createInterface({ input: terminal.input, output: terminal.output });
   const answer = await new Promise<string>((resolve) => {
     lines.once('close', () => resolve('')).question(`${question} `, resolve);
   });

@@ -31,11 +31,17 @@ export async function undone(
   cause: unknown,
   prefix = '',
 ): Promise<AppError> {
-  const remaining: string[] = [];
-  for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
+  const remaining = await undoSteps(steps);
   const remedy = cause instanceof AppError ? cause.hint : (REMEDIES[errorCode(cause)] ?? 'Repeat the command.');
   const state = remaining.length === 0 ? 'Nothing was changed.' : `Not undone: ${remaining.join('; ')}.`;
   return new AppError('E_SETUP', prefix + errorMessage(cause), { cause, hint: `${state} ${remedy}` });
+}
+
+/** Returns the steps that could not be undone. */
+export async function undoSteps(steps: readonly Pick<Step, 'text' | 'undo'>[]): Promise<readonly string[]> {
+  const remaining: string[] = [];
+  for (const step of steps.toReversed()) await step.undo().catch(() => remaining.push(step.text));
+  return remaining;
 }
 
 const REMEDIES: Readonly<Record<string, string>> = {

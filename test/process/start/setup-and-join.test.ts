@@ -210,7 +210,8 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await tsWithOperator([...other, ...config(9)], {
       'Start the monitor now': () => site.launch(5, 'quorated', config(9)),
     });
-    const { code, output } = await run(2, ['join', '127.0.5.9', '--yes']).finally(() => site.monitor(5).stop(3000));
+    const { code, output } = await run(2, ['join', '127.0.5.9', '--yes']);
+    await site.monitor(5).stop(3000);
     expect(code, output).to.equal(1);
     expect(output).to.include('127.0.5.9 belongs to another cluster');
     expect((await run(2, ['setup', '--group', 'other'])).output).to.include('belongs to a cluster already');

@@ -17,7 +17,7 @@ import { ConfigText, trustedMembers, type Members } from './config-text.js';
 import { localPortOf, readAuthority, unusedText, type Host, type HostOptions, type LocalServer } from './host.js';
 import type { Inviter } from './inviter.js';
 import { localAddressFor, requireFree, whileListening } from './network.js';
-import { GUARDED_PORTS } from './service.js';
+import { GUARDED_PORTS } from './monitor-unit.js';
 import type { Content } from './token.js';
 
 export interface JoinOptions extends HostOptions {

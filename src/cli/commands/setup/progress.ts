@@ -18,11 +18,13 @@ import { readTimeoutMs } from '../../terminal/timeout.js';
 import { runOperation } from '../operations/follow.js';
 import { isService, type HostOptions } from './host.js';
 import { localMonitorOf } from './invite.js';
-import { isMonitorEnabled, planRemoval, systemctl } from './service.js';
+import { isMonitorEnabled, planRemoval, systemctl } from './monitor-unit.js';
 
 const POLL_MS = 200;
 /** While a server starts, most notes pass sooner than this. */
 const LASTING_MS = 5000;
+/** A problem that outlasts two of the engine's checks needs the operator. */
+const SETTLED_MS = 20_000;
 const START_TIMEOUT_MS = 30_000;
 const RELEASE_TIMEOUT_SECONDS = 20;
 const START = 'start the monitor, now and at every boot';
@@ -153,6 +155,7 @@ export class Progress {
     const timers = this.#io.timers ?? systemTimers;
     const untilMs = timers.nowMs() + this.timeoutMs;
     const dueAtMs = new Map<string, number>();
+    let unfitSinceMs: number | null = null;
     for (let printed = ''; ; await pause(timers, POLL_MS)) {
       const read = () => withMonitor(this.#io, local, (client) => fetchGroup(client, group));
       const { servers, notes, state } = await this.#quietly(untilMs - timers.nowMs(), read);
@@ -172,6 +175,10 @@ export class Progress {
         if (isDue) this.say(`${group}: ${printable(text)}`);
         dueAtMs.set(text, isDue ? Number.POSITIVE_INFINITY : atMs);
       }
+      // A replica that is unlike its master has joined. Waiting does not change that, and the notes say what does.
+      const isUnfit = server?.role === 'replica' && kind === 'concern';
+      unfitSinceMs = isUnfit ? (unfitSinceMs ?? timers.nowMs()) : null;
+      if (unfitSinceMs !== null && timers.nowMs() - unfitSinceMs >= SETTLED_MS) return;
       if (timers.nowMs() < untilMs) continue;
       throw new AppError('E_TIMEOUT', `the server of ${group} on this host is not ready yet: ${status}`, {
         hint: [...notes.map(({ text }) => text), 'To wait again, repeat the command.'].join('\n'),

@@ -6,7 +6,7 @@ import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import type { Step } from '../../../platform/files/steps.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import type { Progress } from './progress.js';
-import { systemctl } from './service.js';
+import { systemctl } from './monitor-unit.js';
 
 export interface LocalSentinel {
   /** The path of its sentinel.conf. */

@@ -82,7 +82,10 @@ async function create(run: Run, wish: Wish): Promise<number> {
   const passwords = groups.flatMap(({ server, passwordFile }) =>
     server.engine === 'redis' && passwordFile !== null ? `The password of ${server.title} is in ${passwordFile}.` : [],
   );
-  const next = groups.length === 0 ? ['When all hosts have joined, add what they run with: ts add group'] : [];
+  const next =
+    groups.length === 0
+      ? ['When all hosts have joined, add what they run as a group: see docs/guides/configuration.md']
+      : [];
   return conclude(run, wish, { file, virtual, notes: [...passwords, ...next] });
 }
 
@@ -92,7 +95,7 @@ async function repeat(run: Run, wish: Wish, file: HostFile): Promise<number> {
   const names = file.config.groups.map(({ name }) => name);
   if (group !== undefined && !names.includes(group)) {
     throw new AppError('E_SETUP', `this host belongs to a cluster already, which was set up without ${group}`, {
-      hint: `Nothing was changed. To add a group, run: ts add group ${group}`,
+      hint: 'Nothing was changed. To add a group, see docs/guides/configuration.md',
     });
   }
   const wanted = planAddress(virtualAddress, group === undefined ? names : [group], file.config.address);

@@ -19,7 +19,7 @@ import { isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
 import { isService, readAuthority, replaceRootFile, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
-import { systemctl } from './service.js';
+import { systemctl } from './monitor-unit.js';
 import { installSuccessor } from './succession.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {

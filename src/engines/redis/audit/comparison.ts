@@ -7,7 +7,7 @@ import { findField, parseWhole } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
-import { blindSpots, differences, readLikeness, type Likeness, type OwnLogin } from './likeness.js';
+import { blindSpots, differences, readLikeness, type Likeness } from './likeness.js';
 
 export interface Reading {
   readonly instance: string;
@@ -34,14 +34,15 @@ const TIMEOUT_MS = 2000;
 
 /** One for each group. */
 export class Comparison {
-  readonly #auth: RedisAuth;
+  /** Quorate's own. */
+  readonly #user: string;
   readonly #members = new Map<ServerId, Member>();
   readonly #master: { recorded: ServerId | null; seen: ServerId | null } = { recorded: null, seen: null };
   /** The last reading of a master. */
   #reference: Likeness | null = null;
 
   constructor(auth: RedisAuth) {
-    this.#auth = auth;
+    this.#user = auth.user ?? 'default';
   }
 
   add(server: ServerId, access: SessionOptions): void {
@@ -84,28 +85,23 @@ export class Comparison {
     const member = this.#members.get(server);
     if (member === undefined) return [];
     if (own.isMaster) return this.#noteAsMaster(server, member, own);
-    const login = this.#login();
     const present = await this.#readMaster(server);
     const master = (this.#reference = present ?? this.#reference);
     const isSettled = master === null || (present === null && member.alike === own.instance);
-    const found = isSettled ? [] : differences(own.likeness, master, login);
+    const found = isSettled ? [] : differences(own.likeness, master, this.#user);
     if (present !== null) member.alike = found.length === 0 ? own.instance : undefined;
     const unfit = [...found, ...(hasRejected(member, own) ? [rejecting(server)] : [])];
     return [
       ...unfit.map((advice) => ({ ...advice, isUnpromotable: true as const })),
-      ...(master === null ? [] : blindSpots(own.likeness, master, login)),
+      ...(master === null ? [] : blindSpots(own.likeness, master, this.#user)),
     ];
   }
 
   /** The last audit may be older than a change on the master, so a planned switchover compares the two anew. */
   async cautions({ from, to }: MasterChange): Promise<readonly Caution[]> {
     const [master, own] = from === null ? [] : await Promise.all([this.#readAnew(from), this.#readAnew(to)]);
-    const found = master && own ? differences(own.likeness, master.likeness, this.#login()) : [];
+    const found = master && own ? differences(own.likeness, master.likeness, this.#user) : [];
     return found.map(({ problem, hint }) => ({ text: `${to} ${problem}; ${hint}.`, isLoss: true }));
-  }
-
-  #login(): OwnLogin {
-    return { user: this.#auth.user ?? 'default' };
   }
 
   #noteAsMaster(server: ServerId, member: Member, { instance, rejections, likeness }: Reading): readonly Finding[] {

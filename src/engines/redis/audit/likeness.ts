@@ -109,13 +109,8 @@ export function digestOf(password: string): string {
   return createHash('sha256').update(password).digest('hex');
 }
 
-/** What is known about Quorate's own login, which differs among the servers during a rotation. */
-export interface OwnLogin {
-  readonly user: string;
-}
-
 /** What the server lacks. It may have more than its master, so that a change can begin with the replicas. */
-export function differences(own: Likeness, master: Likeness, login: OwnLogin): readonly Advice[] {
+export function differences(own: Likeness, master: Likeness, ownUser: string): readonly Advice[] {
   const limits = LIMITS.flatMap((name, index) => {
     const [ours = null, theirs = null] = [own.limits[index], master.limits[index]];
     if (ours === null || theirs === null || ours >= theirs) return [];
@@ -131,7 +126,7 @@ export function differences(own: Likeness, master: Likeness, login: OwnLogin): r
   });
   const older = { problem: 'runs an older release than the master', hint: 'upgrade it' };
   return [
-    ...usersLacked(own, master, login),
+    ...usersLacked(own, master, ownUser),
     ...modules,
     ...limits,
     ...(wouldEvict(own, master) ? [SMALL] : []),
@@ -161,18 +156,18 @@ function commandsLacked({ hidden: ours }: Likeness, { hidden: theirs }: Likeness
   return names.length === 0 ? [] : [{ problem: `does not know ${names.join(', ')}, unlike the master`, hint }];
 }
 
-function usersLacked(own: Likeness, master: Likeness, login: OwnLogin): readonly Advice[] {
+function usersLacked(own: Likeness, master: Likeness, ownUser: string): readonly Advice[] {
   const [ours, theirs] = [own.users, master.users];
   if (typeof ours === 'string' || typeof theirs === 'string') return [];
   const lacks = ([name, wanted]: readonly [string, User]): string | null => {
     const user = ours.get(name);
     if (user === undefined) return "lacks the master's user";
     // Quorate has logged in to both. During a rotation, not every monitor knows the other password yet.
-    const digests = name === login.user ? [] : wanted.digests;
+    const digests = name === ownUser ? [] : wanted.digests;
     if (!user.isOpen && (wanted.isOpen || digests.some((digest) => !user.digests.includes(digest))))
       return 'refuses a password that the master accepts for the user';
     // The audit tests the rights of a user that only Quorate has.
-    if (name === login.user && name !== 'default') return null;
+    if (name === ownUser && name !== 'default') return null;
     return hasRights(user, wanted, own.release === master.release)
       ? null
       : 'has other rights than the master for the user';
@@ -200,20 +195,20 @@ function namesText(names: readonly string[]): string {
 }
 
 /** What could not be compared. */
-export function blindSpots(own: Likeness, master: Likeness, login: OwnLogin): readonly Advice[] {
+export function blindSpots(own: Likeness, master: Likeness, ownUser: string): readonly Advice[] {
   const unseen = [own, master].flatMap(({ users, hidden }) =>
     [users, hidden].flatMap((each) => (typeof each === 'string' ? each : [])),
   );
   if (unseen.length > 0) {
     const problem = `cannot be compared with the master, because one of them ${[...new Set(unseen)].join(', and ')}`;
     return [
-      { problem, hint: `on each server, run and save: ACL SETUSER ${login.user} +acl|users +acl|list +command|info` },
+      { problem, hint: `on each server, run and save: ACL SETUSER ${ownUser} +acl|users +acl|list +command|info` },
     ];
   }
   const [ours, theirs] = [own.users, master.users];
   if (own.release <= master.release || typeof ours === 'string' || typeof theirs === 'string') return [];
   const names = [...theirs].flatMap(([name, wanted]) =>
-    name === login.user || hasRights(ours.get(name) ?? wanted, wanted, true) ? [] : name,
+    name === ownUser || hasRights(ours.get(name) ?? wanted, wanted, true) ? [] : name,
   );
   const problem = `runs a newer release than the master, and may have other rights for the user ${namesText(names)}`;
   return names.length === 0 ? [] : [{ problem, hint: 'compare ACL LIST on both, and finish the upgrade' }];

@@ -165,12 +165,12 @@ async function readMaster({ conf }: Inspected, { group: { servers, auth, tls }, 
 /** The password of Quorate's own user is about to be set. */
 function comparisonOf({ title, likeness }: Inspected, master: Likeness | undefined, wanted: RedisAuth): string[] {
   if (master === undefined) return [];
-  const login = { user: wanted.user ?? 'default' };
+  const user = wanted.user ?? 'default';
   return [
-    ...differences(likeness, master, login).map(
+    ...differences(likeness, master, user).map(
       ({ problem, hint }) => `Check: ${title} will be not promotable, because it ${problem}; ${hint}`,
     ),
-    ...blindSpots(likeness, master, login).map(({ problem, hint }) => `Check: ${title} ${problem}; ${hint}`),
+    ...blindSpots(likeness, master, user).map(({ problem, hint }) => `Check: ${title} ${problem}; ${hint}`),
   ];
 }
 
