@@ -50,7 +50,7 @@ export function shortfalls(standby: Standby, master: Profile): readonly string[]
     [
       rulesNotHonored(master.rules, own.rules, standby.hasMd5Passwords),
       "its pg_hba.conf does not admit the same clients as the master's rules",
-      'Copy the rules to its file, or share them with ts config set postgres.pg_hba',
+      'Copy the rules to its file, or share them in the setting postgres.pg_hba',
     ],
   ] as const;
   return [
