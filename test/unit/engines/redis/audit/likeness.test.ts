@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { blindSpots, differences, type Likeness } from '../../../../../src/engines/redis/audit/likeness.js';
 
 const USER = { isOpen: false, digests: ['old'], patterns: '~app:*', commands: '+@read' };
-const LOGIN = { user: 'default' };
+const OWN_USER = 'default';
 const STOCK: Likeness = {
   release: 700,
   users: new Map(),
@@ -29,7 +29,7 @@ describe('the comparison of a Redis replica with its master', () => {
     ['fewer keys in a newer release', { ...user('app', { patterns: '' }), release: 702 }, user('app'), 'other rights'],
   ] as const) {
     it(`${problem === null ? 'accepts' : 'finds'} ${what}`, () => {
-      const found = differences({ ...STOCK, ...own }, { ...STOCK, ...master }, LOGIN).map((each) => each.problem);
+      const found = differences({ ...STOCK, ...own }, { ...STOCK, ...master }, OWN_USER).map((each) => each.problem);
       if (problem === null) expect(found).to.deep.equal([]);
       else expect(found.join()).to.include(problem);
     });
@@ -38,6 +38,6 @@ describe('the comparison of a Redis replica with its master', () => {
   it('only warns if a newer release describes the rights to commands differently', () => {
     const own = { ...STOCK, ...user('app', { commands: '+get' }), release: 702 };
     const master = { ...STOCK, ...user('app') };
-    expect([differences(own, master, LOGIN).length, blindSpots(own, master, LOGIN).length]).to.deep.equal([0, 1]);
+    expect([differences(own, master, OWN_USER).length, blindSpots(own, master, OWN_USER).length]).to.deep.equal([0, 1]);
   });
 });
