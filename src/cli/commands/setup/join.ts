@@ -12,7 +12,7 @@ import { addMembers, awaitMember, completeMember, memberFile, type Run } from '.
 import { addressTowards } from './network.js';
 import { lookAt } from './other-hosts.js';
 import { Progress } from './progress.js';
-import { continueTakeover, joinTakeover, resumed } from './takeover.js';
+import { continueTakeover, joinTakeover, resumed, sentinelAddress } from './takeover.js';
 import { askForToken } from './token.js';
 
 export async function join(io: Io, options: JoinOptions, address: string): Promise<number> {
@@ -33,7 +33,10 @@ export async function join(io: Io, options: JoinOptions, address: string): Promi
   if (member !== null)
     return (await completeMember(run, member)) ? finishJoin(run, member) : run.progress.finishDryRun();
   const token = await askForToken(io, options.tokenFile);
-  const self = host.own?.config.address ?? (await addressTowards(monitor.host, options.address));
+  const self =
+    host.own?.config.address ??
+    (await sentinelAddress(options)) ??
+    (await addressTowards(monitor.host, options.address));
   return joinWith(run, options, new Inviter(io, monitor, token, self));
 }
 

@@ -56,6 +56,15 @@ export function resumed({ own }: Host): SentinelFiles | null {
   return own === null || takeoverSource(own.data) === null ? null : { file: own, differences: [] };
 }
 
+/** The address of the Sentinel that `--from` names; null if that is not known before the invitation is. */
+export async function sentinelAddress({ from, address }: SentinelOptions): Promise<string | null> {
+  if (from === undefined || address !== undefined) return null;
+  return readDeployment(from).then(
+    ({ self }) => splitAddress(self).host,
+    () => null,
+  );
+}
+
 /** Null, and nothing is changed, unless the cluster is replacing Sentinel. */
 export async function joinTakeover(run: Run, options: SentinelOptions, inviter: Inviter): Promise<number | null> {
   const files = await invited(run.host, options, inviter);
