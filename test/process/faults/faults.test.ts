@@ -59,8 +59,8 @@ describe('three hosts with real servers', () => {
     it(`keeps the writes that only a replica of priority ${priority} has`, async () => {
       await bed.redis(3, 'CONFIG', 'SET', 'replica-priority', String(priority));
       await waitFor('the priority in the table', async () => (await bed.document(2)).servers[2]?.priority === priority);
-      // Server 2 cannot reconnect as a user that only server 3 knows.
-      await bed.redis(3, 'ACL', 'SETUSER', 'second', 'on', 'nopass', '+@all');
+      // Server 2 cannot reconnect as a user that the master lacks.
+      for (const n of [2, 3]) await bed.redis(n, 'ACL', 'SETUSER', 'second', 'on', 'nopass', '+@all');
       await bed.redis(2, 'CONFIG', 'SET', 'masteruser', 'second');
       await bed.redis(2, 'CONFIG', 'SET', 'masterauth', 'any');
       await bed.redis(2, 'CLIENT', 'KILL', 'TYPE', 'master');
@@ -79,7 +79,11 @@ describe('three hosts with real servers', () => {
       expect(await bed.redis(5 - successor, 'ROLE')).to.deep.include('slave');
       expect((await bed.ts(2, 'history')).stdout).not.to.include('may have been lost');
       await bed.redis(2, 'CONFIG', 'SET', 'masteruser', '', 'masterauth', '');
-      await bed.redis(2, 'CONFIG', 'REWRITE');
+      // Server 1 could not be promoted without that user.
+      for (const n of [successor, 5 - successor]) {
+        await bed.redis(n, 'ACL', 'DELUSER', 'second');
+        await bed.redis(n, 'CONFIG', 'REWRITE');
+      }
     });
   }
 
