@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { tokenIn, tsWithOperator } from '../../kit/process/programs.js';
+import { tokenIn, ts, tsWithOperator } from '../../kit/process/programs.js';
 
 describe('ts setup and ts join with servers that accept only TLS', () => {
   let site: Site;
@@ -38,7 +38,7 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
   after(() => Promise.all([site.close(), certificates.remove()]));
 
   it('creates a cluster that verifies its servers, after advice that works', async () => {
-    const setUp = () => run(1, 'setup', '--group', GROUP, '--hosts', '1');
+    const setUp = () => run(1, 'setup', '--group', GROUP);
     expect((await setUp()).output).to.include(
       'Run CONFIG SET tls-replication yes on it, add that setting to its redis.conf',
     );
@@ -59,6 +59,8 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
   });
 
   it('admits one of two hosts that use a token for one at the same moment, and leaves the other as it was', async () => {
+    // The refused hosts have used up the first token.
+    token = tokenIn((await ts('invite', '--config', etc(1, 'quorate.yaml'))).stdout) ?? '';
     const [first, second] = await Promise.all([joining(2), joining(3)]);
     const [joined, refused] = first.code === 0 ? [first, second] : [second, first];
     expect(joined.code, joined.output).to.equal(0);
