@@ -206,7 +206,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
   });
 
   it('refuses to join a host of another cluster, and a group that it lacks @long', async () => {
-    const other = ['setup', '--yes', '--without-server', '--address', '127.0.5.9', '--data-dir', site.dataDir(5)];
+    const other = ['setup', '--yes', '--without-server', '--address', '127.0.5.9', '--data-dir', site.dataDir(9)];
     await tsWithOperator([...other, ...config(9)], {
       'Start the monitor now': () => site.launch(5, 'quorated', config(9)),
     });
@@ -326,6 +326,8 @@ describe('a cluster that is made with ts setup and ts join', () => {
     // As if it had been interrupted earlier, before it changed the server.
     await site.server(3).stop();
     await site.startServer(3, { args: ['protected-mode yes'] });
+    // Unlike a stock server, this one is reachable, so the monitors have it rewrite its file.
+    await waitFor('its new role', () => readFileSync(redisConf(3), 'utf8').includes('replicaof'));
     const { code, output } = await run(3, joining());
     expect(readFileSync(redisConf(3), 'utf8'), output).to.include('redis-managed.conf');
     expect([code, await redis(3, 'GET', 'kept')], output).to.deep.equal([0, 'yes']);

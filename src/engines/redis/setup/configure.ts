@@ -138,8 +138,11 @@ function defaultUserLine({ conf, title }: Inspected, changes: readonly Change[])
 
 /** Returns what the operator must know. */
 async function requireStart({ title, conf, info, settings, process }: Inspected, directives: readonly Directive[]) {
-  if (process === null) return [`Check: the process of ${title} cannot be seen, so its next start was not rehearsed`];
-  const obstacle = await rehearse(directives, { pid: Number(info.get('process_id')), dir: settings.get('dir') ?? '' });
+  const pid = Number(info.get('process_id'));
+  // Without CAP_SYS_PTRACE, even root cannot tell which program a process runs.
+  if (process === null || !existsSync(`/proc/${pid}/root`))
+    return [`Check: the process of ${title} cannot be seen, so its next start was not rehearsed`];
+  const obstacle = await rehearse(directives, { pid, dir: settings.get('dir') ?? '' });
   if (obstacle === null) return [];
   const { directive, reason } = obstacle;
   // A line that has moved is reported where it is now.

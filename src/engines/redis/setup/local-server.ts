@@ -69,16 +69,21 @@ export async function inspect(local: Local, logins: readonly RedisAuth[], addres
     const [likeness, moduleFiles] = await Promise.all([readLikeness(link), readModuleFiles(link)]);
     return { ...local, login, settings, info, likeness, moduleFiles, process, bypass };
   };
-  const server = await administer(local.conf.address, logins, read).catch((cause: unknown) => {
-    const user = logins[0]?.user ?? null;
-    const ofLogin =
-      user === null ? 'Add --password-file with its password.' : `Create the user ${user} as on the master.`;
-    const remedy = cause instanceof LoginRefused ? ofLogin : 'See docs/start/install.md#redis for what Quorate needs.';
-    throw new AppError('E_SETUP', `cannot use ${local.title}: ${errorMessage(cause)}`, {
-      cause,
-      hint: `Nothing was changed. ${remedy}`,
+  const attempt = () => administer(local.conf.address, logins, read);
+  // The monitors disconnect all clients when they make the server of a returning host a replica.
+  const server = await attempt()
+    .catch(attempt)
+    .catch((cause: unknown) => {
+      const user = logins[0]?.user ?? null;
+      const ofLogin =
+        user === null ? 'Add --password-file with its password.' : `Create the user ${user} as on the master.`;
+      const remedy =
+        cause instanceof LoginRefused ? ofLogin : 'See docs/start/install.md#redis for what Quorate needs.';
+      throw new AppError('E_SETUP', `cannot use ${local.title}: ${errorMessage(cause)}`, {
+        cause,
+        hint: `Nothing was changed. ${remedy}`,
+      });
     });
-  });
   if (server.info.get('redis_mode') !== 'standalone' && server.info.get('server_mode') !== 'standalone') {
     const message = `${local.title} is a Sentinel, or a node of a Redis Cluster`;
     throw refusal(message, 'To replace Sentinel, see docs/start/migrate-from-sentinel.md');
