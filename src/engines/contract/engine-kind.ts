@@ -83,6 +83,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly picksFirstMaster?: true;
   /** Replicas request a full sync on their own. The engine must then apply the `FullSyncRule` of each probe. */
   readonly resyncsByItself?: true;
+  /** A running server cannot be made to listen on another address. */
+  readonly listensAfterRestart?: true;
   /** Each unfence carries a fencing token. */
   readonly hasTokens?: true;
   /** The default `action_timeout`, for engines whose actions can take longer than a second. */

@@ -1,6 +1,7 @@
 // What an engine provides for `ts setup` and `ts join`: it finds its servers on this host, and plans their preparation.
 // All of it runs as root, in the command and not in the monitor. Planning changes nothing.
 
+import { AppError } from '../../platform/errors.js';
 import type { Step } from '../../platform/files/steps.js';
 import type { Advice } from './engine.js';
 
@@ -80,11 +81,13 @@ export interface ServerProcess {
   readonly configFile: string;
 }
 
-interface HostRequest {
+export interface HostRequest {
   /** The name or IP address by which the other hosts know this one. */
   readonly address: string;
   /** The directory of quorate.yaml. It exists by the time that the steps are applied. */
   readonly directory: string;
+  /** Whether the packaged units will run the monitor and its agents. */
+  readonly isService: boolean;
   /** The operator's, for a server whose configuration file does not reveal it. */
   readonly currentPassword: string | null;
   /** Whether the server must also accept clients at an address that this host has only while it is the master's. */
@@ -102,6 +105,11 @@ export interface ReplicaRequest extends HostRequest {
   readonly description: unknown;
   /** Whether data that is not the group's may be replaced, after it has been copied. */
   readonly replacesData: boolean;
+}
+
+/** The error of a plan that cannot be made. */
+export function refusal(problem: string, remedy: string): AppError {
+  return new AppError('E_SETUP', problem, { hint: `Nothing was changed. ${remedy}` });
 }
 
 export const REPLACE_DATA_HINT =

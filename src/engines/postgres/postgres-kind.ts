@@ -15,6 +15,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   actsFrom: 'own-host',
   hasData: true,
   heldWrites: 'fail',
+  listensAfterRestart: true,
   keys: POSTGRES_KEYS,
   sharedKeys: [
     'postgres.acknowledgements',

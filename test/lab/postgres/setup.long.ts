@@ -30,7 +30,12 @@ let site: PostgresSetup;
 async function planSetup(n: number) {
   const [found] = await postgresSetup.find({ configFiles: [site.server(n).configFile], known: [] });
   if (found === undefined) throw new Error(`host ${n} has no server`);
-  const host = { address: site.fleet.address(n), directory: site.fleet.home(n), currentPassword: null };
+  const host = {
+    address: site.fleet.address(n),
+    directory: site.fleet.home(n),
+    currentPassword: null,
+    isService: false,
+  };
   return found.planMaster({ ...host, hasVirtualAddress: false, newPassword: 'new' });
 }
 

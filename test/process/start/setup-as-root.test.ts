@@ -56,7 +56,13 @@ describe('the preparation of a host, which runs as root', () => {
     const server = await startRedis({ host: '127.0.181.1', port: 6379, args: ['protected-mode yes'] });
     const [found] = await redisSetup.find({ configFiles: [join(server.dir, 'redis.conf')], known: [] });
     const group = { engineKeys: {}, servers: [], auth: null, tls: null };
-    const host = { address: '127.0.181.1', directory: at(), currentPassword: null, hasVirtualAddress: false };
+    const host = {
+      address: '127.0.181.1',
+      directory: at(),
+      currentPassword: null,
+      isService: false,
+      hasVirtualAddress: false,
+    };
     const plan = () =>
       found
         ?.planReplica({ ...host, group, description: null, replacesData: false })

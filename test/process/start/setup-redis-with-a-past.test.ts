@@ -25,6 +25,7 @@ describe('the setup of a Redis server that has a past', () => {
     address: host,
     directory: at(),
     currentPassword: null,
+    isService: false,
     hasVirtualAddress: false,
   });
   const ask = (server: RedisProcess, ...words: string[]) => server.cli('--no-auth-warning', '-a', 'new', ...words);
@@ -107,6 +108,22 @@ describe('the setup of a Redis server that has a past', () => {
       expect((await planned())?.password).to.equal('own');
       chmodSync(at('more.conf'), 0o600);
       expect(await planned()?.catch(errorMessage)).to.include(`its user cannot read ${at('more.conf')}`);
+    } finally {
+      child.kill('SIGKILL');
+    }
+  });
+
+  it("rehearses with the server's view of the file systems", async () => {
+    const server = { dir: at('server'), host: freshHost() };
+    for (const directory of [server.dir, at('logs')]) mkdirSync(directory);
+    writeFileSync(fileOf(server), `bind ${server.host}\nport 6391\n${included('')}\n`);
+    const script = `mount --bind -o ro ${at('logs')} ${at('logs')} && exec redis-server ${fileOf(server)}`;
+    const child = spawn('unshare', ['--mount', 'sh', '-c', script], { cwd: server.dir, stdio: 'ignore' });
+    try {
+      await waitFor('the server', async () => (await whyUnreachable({ host: server.host, port: 6391 })) === null);
+      await plan(server);
+      included(`logfile ${at('logs/redis.log')}\n`);
+      expect(await plan(server).catch(errorMessage)).to.include(`its user cannot write ${at('logs/redis.log')}`);
     } finally {
       child.kill('SIGKILL');
     }

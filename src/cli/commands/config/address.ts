@@ -5,7 +5,8 @@ import { withValue } from '../../../config/cluster/changes.js';
 import type { Named } from '../../../config/file/document.js';
 import { valueAt } from '../../../config/file/path.js';
 import { rightsIn } from '../../../config/permits.js';
-import { splitAddress, type Address } from '../../../platform/endpoint/host-port.js';
+import { likelyEngine } from '../../../engines/registry.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { interfacesTowards, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import { probePort } from '../../../platform/endpoint/reachability.js';
 import { nodeTcp } from '../../../platform/endpoint/tcp.js';
@@ -64,7 +65,8 @@ export async function claimAddress(io: Io, options: AddressOptions, listed: List
     return { configuration: withValue(configuration, ['groups', group, key], wanted), rights };
   });
   if (!result.done || options.readers === true) return { result, outcome: '', isWorking: true };
-  const { holder, problem } = await awaitHolder(io, { ...options, group }, listed.address);
+  const find = () => findHolder(io, { ...options, group }, listed.address);
+  const { holder, problem } = await poll(io, find, (found) => found.holder !== null);
   if (holder === null) {
     const outcome = `No host has ${listed.address} yet${problem === null ? '' : `: ${problem}`}. The monitors keep trying. See: ts show address --group ${group}`;
     return { result, outcome, isWorking: false };
@@ -74,13 +76,15 @@ export async function claimAddress(io: Io, options: AddressOptions, listed: List
     host: readAddress(listed.address).address,
     port: (servers.find(({ role }) => role === 'master') ?? servers[0])?.port ?? 0,
   };
-  const why = await awaitPort(io, target, engine === 'postgres' ? 0 : CLAIM.timeoutMs);
+  const needsRestart = 'listensAfterRestart' in likelyEngine(engine);
+  // The master's monitor may first have to make it listen there.
+  const probe = () => probePort(target, { tcp: io.tcp ?? nodeTcp, timers: io.timers ?? systemTimers });
+  const why = await poll(io, probe, (found) => found === null || needsRestart);
   const held = `${splitAddress(holder).host} has ${listed.address} now`;
   if (why === null) return { result, outcome: `${held}.`, isWorking: true };
-  const remedy =
-    engine === 'postgres'
-      ? `The servers listen on it after a restart. Run: ts restart --group ${group}`
-      : `Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
+  const remedy = needsRestart
+    ? `The servers listen on it after a restart, unless ts status names an obstacle. Run: ts restart --group ${group}`
+    : `Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
   const outcome = `${held}, but port ${target.port} does not respond there: ${why}. ${remedy}`;
   return { result, outcome, isWorking: false };
 }
@@ -119,28 +123,24 @@ function readAddress(text: string): PrefixedAddress {
   throw new AppError('E_USAGE', `"${text}" ${reading.problem}`, { hint: reading.hint });
 }
 
-/** `holder` is the monitor whose host has the address; null if none has it in time. */
-async function awaitHolder(io: Io, options: Options & { readonly group: string }, address: string) {
-  const timers = io.timers ?? systemTimers;
-  for (const untilMs = timers.nowMs() + CLAIM.timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
-    const responses = await withAllMonitors(io, options, (client) => fetchVirtualAddresses(client, options.group));
-    const states = responses.flatMap(({ response }) =>
-      response instanceof AppError
-        ? []
-        : response.addresses.flatMap((each) => (each.address === address ? { ...each, at: response.monitor } : [])),
-    );
-    const holder = states.find((each) => each.is_assigned && each.held_seconds !== null)?.at ?? null;
-    const problem = states.find((each) => each.problem !== null)?.problem ?? null;
-    if (holder !== null || timers.nowMs() >= untilMs) return { holder, problem };
-  }
+/** `holder` is the monitor whose host has the address; null if none has it. */
+async function findHolder(io: Io, options: Options & { readonly group: string }, address: string) {
+  const responses = await withAllMonitors(io, options, (client) => fetchVirtualAddresses(client, options.group));
+  const states = responses.flatMap(({ response }) =>
+    response instanceof AppError
+      ? []
+      : response.addresses.flatMap((each) => (each.address === address ? { ...each, at: response.monitor } : [])),
+  );
+  const holder = states.find((each) => each.is_assigned && each.held_seconds !== null)?.at ?? null;
+  return { holder, problem: states.find((each) => each.problem !== null)?.problem ?? null };
 }
 
-/** The master's monitor may first have to make it listen there. Null once it does; otherwise why not. */
-async function awaitPort(io: Io, target: Address, timeoutMs: number): Promise<string | null> {
+/** Returns the first reading that is final, or the last one within the timeout. */
+async function poll<T>(io: Io, read: () => Promise<T>, isFinal: (reading: T) => boolean): Promise<T> {
   const timers = io.timers ?? systemTimers;
-  for (const untilMs = timers.nowMs() + timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
-    const why = await probePort(target, { tcp: io.tcp ?? nodeTcp, timers });
-    if (why === null || timers.nowMs() >= untilMs) return why;
+  for (const untilMs = timers.nowMs() + CLAIM.timeoutMs; ; await pause(timers, CLAIM.everyMs)) {
+    const reading = await read();
+    if (isFinal(reading) || timers.nowMs() >= untilMs) return reading;
   }
 }
 

@@ -5,23 +5,18 @@ import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { credentialFiles, monitorFile, readKeyring, valuesIn } from '../../../config/credential-files.js';
 import { readHostFile } from '../../../config/read.js';
-import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
-import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
 import { entryOf, valuesToSave } from '../../../store/keyring.js';
 import type { ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
+import { replaceRootFile } from '../setup/host.js';
 
 export async function saveRotated(io: Io, options: ChangeOptions): Promise<number> {
   const changes = changesFor(localConfigFile(io, options));
   const done = options.dryRun !== true;
-  for (const [path, values] of done ? changes : []) {
-    await replaceKeepingOwner(path, `${values.join('\n')}\n`, 0o600).catch((cause: unknown) => {
-      const hint = 'Run the command as root. If the file is mounted read-only, update it at its source.';
-      throw new AppError('E_CONFIG_FILE', `cannot write ${path}: ${errorMessage(cause)}`, { cause, hint });
-    });
-  }
+  for (const [path, values] of done ? changes : []) await replaceRootFile(path, `${values.join('\n')}\n`, 0o600);
   const files = [...changes.keys()];
   const lines = files.map((path) => `${done ? 'Updated' : 'Would update'} ${path}.`);
   const text = lines.join('\n') || 'Nothing to change: the files are up to date.';

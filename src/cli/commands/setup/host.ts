@@ -10,7 +10,7 @@ import { valueAt } from '../../../config/file/path.js';
 import { loadHostFile, type HostFile } from '../../../config/load.js';
 import { admit, admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
-import type { FoundServer, Preparation } from '../../../engines/contract/setup.js';
+import type { FoundServer, HostRequest, Preparation } from '../../../engines/contract/setup.js';
 import { ENGINE_NAMES, engineOf, type EngineName } from '../../../engines/registry.js';
 import { whyNoGate, whyNoGuard, whyNoPacketFilter } from '../../../host/preflight/watchdogs.js';
 import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
@@ -55,7 +55,7 @@ export interface LocalServer extends FoundServer {
 /** Whether this host creates the cluster, or joins one. */
 type Command = 'setup' | 'join';
 
-const MEMBERS_NAME = 'members.yaml';
+export const MEMBERS_NAME = 'members.yaml';
 
 /** The key with which root on this host, and nobody else, can receive a new authority. Its admission has the public half. */
 export const HOST_KEY_NAME = 'host.key';
@@ -100,6 +100,12 @@ export class Host {
     throw new AppError('E_SETUP', `${dataDir} has the state of an earlier cluster, but ${this.file} is missing`, {
       hint: `Nothing was changed. Restore that file, or start afresh with: mv ${dataDir} ${dataDir}.old`,
     });
+  }
+
+  /** What the engines must know about this host in order to plan a server. */
+  request(address: string): Omit<HostRequest, 'hasVirtualAddress'> {
+    const { directory, currentPassword } = this;
+    return { address, directory, currentPassword, isService: isService(this.file) };
   }
 
   path(name: string): string {

@@ -105,8 +105,8 @@ async function contentOf(io: Io, file: HostFile): Promise<Content> {
 
 type RunningGroup = Awaited<ReturnType<typeof fetchConfig>>['configuration']['groups'][number];
 
-function hasVirtualAddress({ virtual_addresses: addresses }: RunningGroup): boolean {
-  return Array.isArray(addresses) && addresses.length > 0;
+function hasVirtualAddress(group: RunningGroup): boolean {
+  return [group['virtual_addresses'] ?? [], group['reader_addresses'] ?? []].flat().length > 0;
 }
 
 /** A host builds its watchdogs when it starts, before it has the cluster configuration. */

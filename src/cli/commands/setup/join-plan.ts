@@ -25,6 +25,8 @@ export interface JoinOptions extends HostOptions {
   readonly tokenFile: string | undefined;
   /** True: only vote. False: only vote if this host has no server. By default, a host without a server is refused. */
   readonly arbiter: boolean | undefined;
+  /** Whether a host on which no server of the cluster's groups runs becomes an arbiter, instead of being refused. */
+  readonly mayLackServer?: boolean;
   readonly replaceData: boolean | undefined;
 }
 
@@ -51,8 +53,8 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const led = config.groups.filter(({ name, isWatched }) => !isWatched && name in members.servers);
   const found = options.arbiter === true ? [] : await host.findServers();
   const servers = matchServers(led, found);
-  const needsServer = options.arbiter === undefined && (led.length > 0 || options.serverConfig !== undefined);
-  if (needsServer && servers.size === 0) throw noServer(led);
+  const mayOnlyVote = options.arbiter === true || options.mayLackServer === true;
+  if (!mayOnlyVote && (led.length > 0 || options.serverConfig !== undefined) && servers.size === 0) throw noServer(led);
   const ids = new Map([...servers].map(([name, { port }]) => [name, joinAddress(address, port)]));
   const admitted = members.admissions.flatMap((each) => admittedBy(content.authority, each));
   text.setMembers(config, withServers(trustedMembers(config, members, admitted), ids, address));
@@ -64,12 +66,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   }
   const file = host.planConfig(text, content.authority);
   await requirePorts({ config: file.config, inviter, isNew: host.own === null });
-  const request = {
-    address,
-    directory: host.directory,
-    currentPassword: host.currentPassword,
-    replacesData: options.replaceData === true,
-  };
+  const request = { ...host.request(address), replacesData: options.replaceData === true };
   const preparations: Preparation[] = [];
   for (const group of file.config.groups) {
     const description = content.descriptions[group.name] ?? null;

@@ -92,12 +92,17 @@ export async function awaitRole(run: Run, options: ListOptions, list: HostList):
   const attempt = async (): Promise<Inviter | 'create' | 'later'> => {
     const others = await lookAtOthers(run, list);
     const members = others.filter(({ kind }) => kind === 'monitor');
+    const refusals: string[] = [];
     for (const { monitor } of members) {
       const inviter = new Inviter(io, monitor, list.token, list.self);
-      if (await isInvited(inviter)) return inviter;
+      const refusal = await refusalBy(inviter);
+      if (refusal === null) return inviter;
+      refusals.push(refusal);
     }
     const mayCreate = members.length === 0 && list.hosts[0] === list.self && (host.own?.config.peers.length ?? 0) === 0;
-    const obstacle = mayCreate ? whyNotNew(others, list, options.assumeNew === true) : whyNotInvited(members, list);
+    const obstacle = mayCreate
+      ? whyNotNew(others, list, options.assumeNew === true)
+      : whyNotInvited(members, refusals, list);
     if (obstacle === null) return 'create';
     if (options.dryRun !== true) throw obstacle;
     progress.say(`Check: ${obstacle.message}`);
@@ -107,12 +112,13 @@ export async function awaitRole(run: Run, options: ListOptions, list: HostList):
   return host.own === null && options.dryRun !== true ? whileWaiting(list, wait) : wait();
 }
 
-async function isInvited(inviter: Inviter): Promise<boolean> {
+/** Null if this host is invited. Throws AppError E_SETUP if no invitation could help. */
+async function refusalBy(inviter: Inviter): Promise<string | null> {
   try {
     await inviter.offer();
-    return true;
+    return null;
   } catch (error) {
-    if (error instanceof AppError && error.code !== 'E_SETUP') return false;
+    if (error instanceof AppError && error.code !== 'E_SETUP') return error.message;
     throw error;
   }
 }
@@ -128,12 +134,12 @@ function whyNotNew(others: readonly Sighting[], { hosts }: HostList, assumesNew:
   });
 }
 
-function whyNotInvited(members: readonly Sighting[], { hosts }: HostList): AppError {
+function whyNotInvited(members: readonly Sighting[], [refusal]: readonly string[], { hosts }: HostList): AppError {
   const first = members[0]?.monitor.host;
   const message =
     first === undefined
       ? `no host runs a monitor yet; ${hosts[0]} may create the cluster`
-      : `${first} has a cluster, but has not invited this host with this token`;
+      : `${first} has a cluster, but has not invited this host with this token: ${refusal}`;
   return new AppError('E_NOT_READY', message, {
     hint: `Nothing was changed. Run the same command, with the same token, on ${first ?? hosts[0]}. Then repeat it here.`,
   });

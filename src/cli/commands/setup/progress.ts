@@ -2,6 +2,7 @@
 // any of that fails or is interrupted on a new host, all of it is undone.
 
 import { existsSync } from 'node:fs';
+import { valueAt } from '../../../config/file/path.js';
 import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
@@ -166,9 +167,11 @@ export class Progress {
       // These pass within a moment, while a server restarts or changes its role.
       const [kind, percent] = [server?.status.kind, server?.status['percent'] ?? null];
       const isPassing =
-        kind === 'suspect' || kind === 'claims-master' || (kind === 'saving-diverged-writes' && percent === null);
-      if (status !== printed && !isPassing && !status.includes('unfencing'))
-        this.say(`${group}: ${printable((printed = status))}`);
+        kind === 'suspect' ||
+        kind === 'claims-master' ||
+        (kind === 'saving-diverged-writes' && percent === null) ||
+        valueAt(server?.status, ['stop', 'cause']) === 'unfencing';
+      if (status !== printed && !isPassing) this.say(`${group}: ${printable((printed = status))}`);
       for (const { text } of notes) {
         const atMs = dueAtMs.get(text) ?? timers.nowMs() + LASTING_MS;
         const isDue = atMs <= timers.nowMs();

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import type { HostFile } from '../../../config/load.js';
 import type { Preparation } from '../../../engines/contract/setup.js';
 import { HTTP_PORT, isHostName, RESP_PORT } from '../../../platform/endpoint/host-port.js';
-import { AppError } from '../../../platform/errors.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
 import { printableLines } from '../../../platform/values/printable.js';
 import { valueOf } from '../../../platform/values/reading.js';
 import { plainName } from '../../../platform/values/word.js';
@@ -51,7 +51,7 @@ export async function setUp(io: Io, options: SetupOptions, hosts: readonly strin
   if (member !== null) return repeat(run, wish, member);
   const role = list === null ? 'create' : await awaitRole(run, options, list);
   if (role === 'create') return create(run, wish);
-  if (role !== 'later') return joinWith(run, { ...options, arbiter: options.withoutServer === true }, role);
+  if (role !== 'later') return joinWith(run, { ...options, arbiter: options.withoutServer, mayLackServer: true }, role);
   await run.progress.confirm('Once this host has been invited, this will:', ['join the cluster']);
   return run.progress.finishDryRun();
 }
@@ -118,13 +118,14 @@ async function conclude(run: Run, { terms, list }: Wish, { file, virtual, notes 
   const { io, progress } = run;
   const others = list === null ? [] : await lookAtOthers(run, list);
   const { hosts, lines } = await awaitMember(run, file);
-  if (virtual !== null) {
-    const change = { ...localMonitorOf(file), group: virtual.group, reason: 'ts setup' };
-    progress.say(printableLines((await claimAddress(io, change, virtual.listed)).outcome));
-  }
+  const change = { ...localMonitorOf(file), group: virtual?.group, reason: 'ts setup' };
+  const claim = virtual && (await claimAddress(io, change, virtual.listed));
+  if (claim !== null) progress.say(printableLines(claim.outcome));
   const invited = list === null ? [] : hostsToInvite(list, others, hosts);
-  const finish = (last: readonly string[], more: object) =>
-    progress.finish([...lines, ...notes, ...last].join('\n'), { hosts, ...more });
+  const finish = (last: readonly string[], more: object) => {
+    const code = progress.finish([...lines, ...notes, ...last].join('\n'), { hosts, ...more });
+    return claim?.isWorking === false ? EXIT.degraded : code;
+  };
   if (invited.length > 0) {
     await issue(io, file, { ...terms, hosts: invited.length });
     return finish([`Within ${terms.expires}, the same command lets ${invited.join(', ')} join.`], { invited });
@@ -193,7 +194,7 @@ interface PlannedGroup extends Preparation {
 }
 
 async function planGroups(host: Host, options: SetupOptions, address: string): Promise<readonly PlannedGroup[]> {
-  const { own, directory } = host;
+  const { own } = host;
   const writtenFor = ({ engine, port }: LocalServer) =>
     own?.config.groups.find((group) => group.engine === engine && localPortOf(group, address) === port);
   const servers = (await host.findServers()).filter((server) =>
@@ -208,7 +209,7 @@ async function planGroups(host: Host, options: SetupOptions, address: string): P
     const newPassword =
       writtenFor(server)?.auth?.password ?? host.read(`${label}-password`)?.trim() ?? generatePassword();
     const hasVirtualAddress = options.virtualAddress !== undefined;
-    const request = { address, directory, currentPassword: host.currentPassword, hasVirtualAddress, newPassword };
+    const request = { ...host.request(address), hasVirtualAddress, newPassword };
     const { password, groupKeys, ...preparation } = await server.planMaster(request);
     const isNew = password !== null && own === null;
     const passwordFile = isNew ? host.plan(`${label}-password`, `${password}\n`, 'monitor') : null;

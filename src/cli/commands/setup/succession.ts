@@ -19,7 +19,7 @@ import {
 } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { AppError, EXIT } from '../../../platform/errors.js';
+import { AppError } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import { readSealKey, seal, unseal } from '../../../platform/seal.js';
 import { editConfig } from '../../client/cluster-config.js';
@@ -27,7 +27,7 @@ import { fetchMembers } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { renderDone } from '../../terminal/json-output.js';
+import { printDone } from '../../terminal/json-output.js';
 import { readTimeoutMs } from '../../terminal/timeout.js';
 import { localConfigFile } from '../host/local-config.js';
 import { createAuthority, crossSign, issueCertificate, isUsable, type Authority } from './authority.js';
@@ -51,7 +51,7 @@ export async function rotateAuthority(io: Io, options: ChangeOptions & { readonl
   const recipients = hosts.map((monitor) => hostKeyOf(monitor, admissions, old));
   if (pendingSuccession(file, readPermits(file.config)) !== null) throw notInstalled([file.config.monitor]);
   const names = hosts.map((monitor) => splitAddress(monitor).host).join(', ');
-  if (options.dryRun === true) return report(io, options, `Would give a new certificate authority to ${names}.`);
+  if (options.dryRun === true) return printDone(io, options, `Would give a new certificate authority to ${names}.`);
   const authority = await createAuthority(Date.now());
   const keys = Object.fromEntries(recipients.map((key) => [key, seal(authority.key, key, [])]));
   const succession = { cert: authority.cert, bridge: await crossSign(old, authority, Date.now()), keys };
@@ -79,7 +79,7 @@ export async function rotateAuthority(io: Io, options: ChangeOptions & { readonl
     if (behind.length > 0) throw notInstalled(behind);
   });
   const advice = `Give ${tlsFile(file, 'ca_file')} to each client that verifies the monitors: until then, it still trusts the old one.`;
-  return report(io, options, `The new certificate authority is in force on ${names}.\n${advice}`);
+  return printDone(io, options, `The new certificate authority is in force on ${names}.\n${advice}`);
 }
 
 /** @throws AppError E_NOT_READY */
@@ -133,9 +133,4 @@ export async function installSuccessor(file: HostFile): Promise<boolean> {
   );
   await replaceRootFile(caFile, cert);
   return true;
-}
-
-function report(io: Io, options: ChangeOptions, text: string): number {
-  io.stdout.write(renderDone(text, options));
-  return EXIT.ok;
 }

@@ -8,6 +8,7 @@ import { decrypt, encrypt } from '../../../platform/seal.js';
 import { ask } from '../../terminal/confirm.js';
 import type { Io } from '../../terminal/io.js';
 import { readValueFile } from '../../terminal/value-file.js';
+import { HOST_KEY_NAME, MEMBERS_NAME } from './host.js';
 
 export interface Token {
   /** 128 random bits in hex, or the letters and digits that the operator has chosen. */
@@ -22,11 +23,11 @@ export interface Token {
 const OWN_NAMES = [
   'ca.key',
   'ca.pem',
-  'host.key',
+  HOST_KEY_NAME,
   'monitor.key',
   'monitor.pem',
   'quorate.yaml',
-  'members.yaml',
+  MEMBERS_NAME,
   'redis-managed.conf',
 ];
 

@@ -8,12 +8,11 @@ import { dirname, resolve } from 'node:path';
 import { admittedBy } from '../../../config/permits.js';
 import { readHostFile, readWhole } from '../../../config/read.js';
 import { isTakeoverOver, TAKEOVER_KEY } from '../../../config/takeover.js';
-import { EXIT } from '../../../platform/errors.js';
 import { isoTime } from '../../../platform/values/times.js';
 import { fetchMembers } from '../../client/requests.js';
 import { withMonitor, type ChangeOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { renderDone } from '../../terminal/json-output.js';
+import { printDone } from '../../terminal/json-output.js';
 import { localConfigFile } from '../host/local-config.js';
 import { isCurrent, isIssuedBy, issueCertificate } from './authority.js';
 import { ConfigText, trustedMembers } from './config-text.js';
@@ -26,7 +25,7 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
   const [{ config }, path] = [file, membersFileOf(file) ?? file.path];
   if (options.dryRun !== true && (await installSuccessor(file)))
-    return report(io, options, ['The new certificate authority is installed.', ...(await reload(io, file))]);
+    return printDone(io, options, ['The new certificate authority is installed.', ...(await reload(io, file))]);
   const authority = readAuthority(file);
   const reported = await withMonitor(io, localMonitorOf(file), fetchMembers);
   const members = trustedMembers(
@@ -41,7 +40,7 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
     .map((monitor) => `${monitor} has shown no admission. If you have added it by hand, list it in ${path}.`);
   const isOver = isTakeoverOver(file, Object.keys(reported.servers));
   if (!isOver && groups.length === 0 && !differ([config.monitor, ...config.peers], members.hosts))
-    return report(io, options, [`Nothing to change in ${path}.`, ...lines]);
+    return printDone(io, options, [`Nothing to change in ${path}.`, ...lines]);
   const edited = new ConfigText(readWhole(path).text).setMembers(config, members);
   const text = (isOver ? edited.set(TAKEOVER_KEY, undefined) : edited).toString();
   const read = (named: string) => (named === path ? { text, isWorldAccessible: false } : readWhole(named));
@@ -50,9 +49,13 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
     readReferencedFile: (named) => read(resolve(dirname(file.path), named)),
   });
   if (options.dryRun === true)
-    return report(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
+    return printDone(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
   await replaceRootFile(path, text);
-  return report(io, options, [`${path} now lists ${members.hosts.join(', ')}.`, ...(await reload(io, file)), ...lines]);
+  return printDone(io, options, [
+    `${path} now lists ${members.hosts.join(', ')}.`,
+    ...(await reload(io, file)),
+    ...lines,
+  ]);
 }
 
 export async function renewCertificate(io: Io, options: ChangeOptions & { readonly force: true | undefined }) {
@@ -60,16 +63,17 @@ export async function renewCertificate(io: Io, options: ChangeOptions & { readon
   const [path, keyFile] = [tlsFile(file, 'cert_file'), tlsFile(file, 'ca_key_file')];
   const { tls, address } = file.config;
   if (tls === null || path === null || keyFile === null)
-    return report(io, options, [`Nothing to renew: ${file.path} has no monitor.tls.ca_key_file.`]);
+    return printDone(io, options, [`Nothing to renew: ${file.path} has no monitor.tls.ca_key_file.`]);
   const [authority, subject] = [readAuthority(file), { host: address, key: tls.key }];
-  if (!isIssuedBy(tls.cert, authority)) return report(io, options, [`Nothing to renew: ${path} has another issuer.`]);
+  if (!isIssuedBy(tls.cert, authority))
+    return printDone(io, options, [`Nothing to renew: ${path} has another issuer.`]);
   const until = (cert: string) => isoTime(Date.parse(new X509Certificate(cert).validTo));
   if (options.force !== true && isCurrent(tls.cert, authority, subject, Date.now()))
-    return report(io, options, [`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`]);
-  if (options.dryRun === true) return report(io, options, [`Would renew ${path}.`]);
+    return printDone(io, options, [`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`]);
+  if (options.dryRun === true) return printDone(io, options, [`Would renew ${path}.`]);
   const cert = await issueCertificate(authority, subject, Date.now());
   await replaceRootFile(path, cert);
-  return report(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(io, file))]);
+  return printDone(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(io, file))]);
 }
 
 /** Returns what remains for the operator to do. */
@@ -78,9 +82,4 @@ async function reload(io: Io, { path }: HostFile): Promise<readonly string[]> {
   else if (io.askContainer) io.askContainer('reload');
   else return ['To apply it, send SIGHUP to the monitor.'];
   return [];
-}
-
-function report(io: Io, options: ChangeOptions, lines: readonly string[]): number {
-  io.stdout.write(renderDone(lines.join('\n'), options));
-  return EXIT.ok;
 }

@@ -87,3 +87,12 @@ export function systemIdOf({ dataDir }: Pick<Site, 'dataDir'>): string {
   const control = readFileSync(join(dataDir, 'global', 'pg_control'));
   return String(endianness() === 'LE' ? control.readBigUInt64LE() : control.readBigUInt64BE());
 }
+
+/** The files that `include_dir` reads, in its order. */
+export function configFilesIn(directory: string): readonly string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  return names
+    .filter((name) => /^[^.].*\.conf$/.test(name))
+    .toSorted()
+    .map((name) => join(directory, name));
+}

@@ -5,9 +5,10 @@ import { chmod, chown } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { AppError } from '../../../platform/errors.js';
 import { directorySteps, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { refusal } from '../../contract/setup.js';
 import { linksOf } from '../agent/rejoin/data-files.js';
 import { runProgram } from './installations.js';
-import { refusal, type Local } from './local.js';
+import type { Local } from './local.js';
 
 export const AGENT_UNIT = 'quorate-postgres.service';
 
@@ -29,11 +30,6 @@ export interface Access {
   /** The locations of the tablespaces that a clone will bring. */
   readonly tablespaces?: readonly string[];
   readonly isSandboxed: boolean;
-}
-
-/** Whether systemd runs the agent that reads the quorate.yaml in this directory. */
-export function hasAgentUnit(directory: string): boolean {
-  return directory === '/etc/quorate' && existsSync('/run/systemd/system');
 }
 
 /** Throws AppError E_SETUP if the server's user cannot write a directory. */

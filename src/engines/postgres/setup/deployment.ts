@@ -1,11 +1,12 @@
 // Surveys the deployment around a running server, and refuses one that Quorate could not take over without harm.
 
 import * as z from 'zod/mini';
+import { refusal } from '../../contract/setup.js';
 import { MIN_HOSTS } from '../host/required-settings.js';
 import type { Session } from '../sql/session.js';
 import { parseSyncNames } from '../sql/sync-names.js';
 import { runningSupervisors } from './installations.js';
-import { placeOf, refusal, type Local } from './local.js';
+import { placeOf, type Local } from './local.js';
 
 const schema = z.object({
   is_standby: z.boolean(),

@@ -6,14 +6,21 @@ import { serverId } from '../../../../sentinel/index.js';
 import { isLoopback, joinAddress } from '../../../platform/endpoint/host-port.js';
 import { copySteps, restore, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
 import { asUser } from '../../../platform/users.js';
-import type { MasterPreparation, MasterRequest, Preparation, ReplicaRequest } from '../../contract/setup.js';
+import {
+  refusal,
+  type MasterPreparation,
+  type MasterRequest,
+  type Preparation,
+  type ReplicaRequest,
+} from '../../contract/setup.js';
 import { invitedIdFile, setOffline } from '../agent/server/files.js';
 import { standbySignal, systemIdOf } from '../host/data-directory.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { listensOnRequiredAddresses, widened, type Listener } from '../host/listening.js';
 import { hasUnmanagedStandbys, missingSettings, type Change } from '../host/required-settings.js';
+import { trustRules } from '../host/trust-rules.js';
 import type { Session } from '../sql/session.js';
-import { accessSteps, hasAgentUnit } from './agent-access.js';
+import { accessSteps } from './agent-access.js';
 import {
   convertSyncNames,
   describeDeployment,
@@ -23,9 +30,8 @@ import {
   type Survey,
 } from './deployment.js';
 import { handOverStep, workDirSteps } from './hand-over.js';
-import { placeOf, refusal, withSession, type Local } from './local.js';
+import { placeOf, withSession, type Local } from './local.js';
 import { rehearseStart } from './rehearsal.js';
-import { trustRules } from './trust-rules.js';
 
 type Request = MasterRequest | ReplicaRequest;
 
@@ -106,7 +112,7 @@ async function planTakeover(local: Local, session: Session, { request, survey, i
     session,
     changes.filter(({ isReset }) => isReset !== true),
   );
-  const found = { hbaFile, isStandby: survey.is_standby, isSandboxed: hasAgentUnit(request.directory) };
+  const found = { hbaFile, isStandby: survey.is_standby, isSandboxed: request.isService };
   const pending = changes.filter(({ needsRestart }) => needsRestart);
   const isWidened = pending.some(({ name }) => name === 'listen_addresses') && isOnNetwork(request);
   const names = pending.map(({ name }) => name).join(', ');

@@ -1,4 +1,4 @@
-// The server that `ts setup` or `ts join` prepares: sessions with it, its start and stop, and the form of a refusal.
+// The server that `ts setup` or `ts join` prepares: sessions with it, and its start and stop.
 
 import { join } from 'node:path';
 import { AppError, errorMessage } from '../../../platform/errors.js';
@@ -16,10 +16,6 @@ export interface Local extends Installation {
   readonly workDir: string;
   /** Whether quorate.yaml lists it already. */
   readonly isListed: boolean;
-}
-
-export function refusal(problem: string, remedy: string): AppError {
-  return new AppError('E_SETUP', problem, { hint: `Nothing was changed. ${remedy}` });
 }
 
 const TIMEOUT_MS = 60_000;

@@ -1,10 +1,10 @@
 // Finds the files that a server's configuration names, and without which a clone of it would not start.
 
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { asUser, type User } from '../../../platform/users.js';
-import { readOrEmpty } from '../host/data-directory.js';
+import { configFilesIn, readOrEmpty } from '../host/data-directory.js';
 import type { Installation } from './installations.js';
 
 export const namedFileSchema = z.object({
@@ -72,14 +72,6 @@ function entriesIn(file: string, parents: readonly string[]): readonly Entry[] {
     const included = setting === 'include_dir' ? configFilesIn(path) : [path];
     return [{ file, setting, value: path }, ...included.flatMap((each) => entriesIn(each, [...parents, file]))];
   });
-}
-
-export function configFilesIn(directory: string): readonly string[] {
-  const names = existsSync(directory) ? readdirSync(directory) : [];
-  return names
-    .filter((name) => /^[^.].*\.conf$/.test(name))
-    .toSorted()
-    .map((name) => join(directory, name));
 }
 
 function itemsOf(list: string): readonly string[] {

@@ -4,10 +4,11 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../platform/errors.js';
 import { asUser } from '../../../platform/users.js';
+import { refusal } from '../../contract/setup.js';
 import type { Change } from '../host/required-settings.js';
 import { firstValue, type Row, type Session } from '../sql/session.js';
 import { runProgram } from './installations.js';
-import { refusal, type Local } from './local.js';
+import type { Local } from './local.js';
 
 /** The column `file_name` exists from version 16. */
 const HBA_ERROR = `select coalesce(to_jsonb(r) ->> 'file_name', current_setting('hba_file')) || ':' || line_number || ': ' || coalesce(error, 'invalid rule')

@@ -16,6 +16,7 @@ import {
 } from '../../../platform/files/steps.js';
 import { asUser, userNamed } from '../../../platform/users.js';
 import {
+  refusal,
   REPLACE_DATA_HINT,
   type EngineSetup,
   type FoundServer,
@@ -29,15 +30,15 @@ import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../host/data-
 import type { PostgresGroup } from '../host/keys.js';
 import type { Owner } from '../host/owner.js';
 import { workDirOf } from '../host/site.js';
+import { trustRules } from '../host/trust-rules.js';
 import { firstValue } from '../sql/session.js';
-import { accessSteps, hasAgentUnit } from './agent-access.js';
+import { accessSteps } from './agent-access.js';
 import { surveyOf } from './deployment.js';
 import { cloneStep, isRunning, workDirSteps } from './hand-over.js';
 import { invitationSteps, isOnNetwork, planPrimary, planStandby } from './in-place.js';
 import { runningInstallations, type Installation } from './installations.js';
-import { control, refusal, withSession, type Local } from './local.js';
+import { control, withSession, type Local } from './local.js';
 import { hbaFileOf, namedFiles, namedFileSchema } from './named-files.js';
-import { trustRules } from './trust-rules.js';
 
 const descriptionSchema = z.object({
   version: z.string(),
@@ -189,7 +190,7 @@ async function planClone(local: Local, request: ReplicaRequest, master: Descript
     });
   }
   if (master !== undefined) requireNamedFiles(local, master);
-  const [hbaFile, isSandboxed] = [hbaFileOf(local, local.owner), hasAgentUnit(request.directory)];
+  const [hbaFile, isSandboxed] = [hbaFileOf(local, local.owner), request.isService];
   const ofFiles = () => [...configCopies(local, master).flatMap(writeSteps), moveStep(local)];
   const steps = [
     ...(await accessSteps(local, { hbaFile, isSandboxed, tablespaces: master?.tablespaces ?? [] })),

@@ -7,7 +7,15 @@ import { findField, parseWhole } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
-import { blindSpots, differences, readLikeness, type Likeness } from './likeness.js';
+import {
+  blindSpots,
+  differences,
+  digestOf,
+  digestsLacked,
+  readLikeness,
+  type Likeness,
+  type OwnUser,
+} from './likeness.js';
 
 export interface Reading {
   readonly instance: string;
@@ -24,6 +32,8 @@ interface Member {
   latest?: Pick<Reading, 'instance'> & Pick<Likeness, 'hidden'>;
   /** The process that the last comparison with a running master has found to be like it. */
   alike?: string | undefined;
+  /** The passwords of Quorate's user that it lacked in the last comparison, as hashes. */
+  lacked?: readonly string[];
   /** The rejections that its process had counted as a master. Those were commands of its replicas. */
   harmless?: Pick<Reading, 'instance' | 'rejections'>;
   /** This outlasts a restart, which resets the count but keeps the data. */
@@ -35,6 +45,7 @@ const TIMEOUT_MS = 2000;
 /** One for each group. */
 export class Comparison {
   /** Quorate's own. */
+  readonly #auth: RedisAuth;
   readonly #user: string;
   readonly #members = new Map<ServerId, Member>();
   readonly #master: { recorded: ServerId | null; seen: ServerId | null } = { recorded: null, seen: null };
@@ -42,6 +53,7 @@ export class Comparison {
   #reference: Likeness | null = null;
 
   constructor(auth: RedisAuth) {
+    this.#auth = auth;
     this.#user = auth.user ?? 'default';
   }
 
@@ -88,8 +100,13 @@ export class Comparison {
     const present = await this.#readMaster(server);
     const master = (this.#reference = present ?? this.#reference);
     const isSettled = master === null || (present === null && member.alike === own.instance);
-    const found = isSettled ? [] : differences(own.likeness, master, this.#user);
-    if (present !== null) member.alike = found.length === 0 ? own.instance : undefined;
+    // A rotation reaches the servers and the monitors at different moments, so a password counts the second time.
+    const user = this.#ownUser((digest) => member.lacked?.includes(digest) === true);
+    const found = isSettled ? [] : differences(own.likeness, master, user);
+    if (present !== null) {
+      member.alike = found.length === 0 ? own.instance : undefined;
+      member.lacked = digestsLacked(own.likeness, present, this.#user);
+    }
     const unfit = [...found, ...(hasRejected(member, own) ? [rejecting(server)] : [])];
     return [
       ...unfit.map((advice) => ({ ...advice, isUnpromotable: true as const })),
@@ -100,8 +117,23 @@ export class Comparison {
   /** The last audit may be older than a change on the master, so a planned switchover compares the two anew. */
   async cautions({ from, to }: MasterChange): Promise<readonly Caution[]> {
     const [master, own] = from === null ? [] : await Promise.all([this.#readAnew(from), this.#readAnew(to)]);
-    const found = master && own ? differences(own.likeness, master.likeness, this.#user) : [];
+    const found =
+      master && own
+        ? differences(
+            own.likeness,
+            master.likeness,
+            this.#ownUser(() => true),
+          )
+        : [];
     return found.map(({ problem, hint }) => ({ text: `${to} ${problem}; ${hint}.`, isLoss: true }));
+  }
+
+  /** Quorate's own passwords are not compared, because it has logged in to both servers. */
+  #ownUser(isCompared: OwnUser['isCompared']): OwnUser {
+    const own = (this.#auth.passwords ?? [this.#auth.password]).flatMap((each) =>
+      each === null ? [] : digestOf(each),
+    );
+    return { name: this.#user, isCompared: (digest) => !own.includes(digest) && isCompared(digest) };
   }
 
   #noteAsMaster(server: ServerId, member: Member, { instance, rejections, likeness }: Reading): readonly Finding[] {

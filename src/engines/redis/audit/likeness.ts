@@ -109,8 +109,15 @@ export function digestOf(password: string): string {
   return createHash('sha256').update(password).digest('hex');
 }
 
+/** The user with which Quorate logs in. Applications may share it, with other passwords. */
+export interface OwnUser {
+  readonly name: string;
+  /** Whether a server must accept the password with this hash if its master does. */
+  readonly isCompared: (digest: string) => boolean;
+}
+
 /** What the server lacks. It may have more than its master, so that a change can begin with the replicas. */
-export function differences(own: Likeness, master: Likeness, ownUser: string): readonly Advice[] {
+export function differences(own: Likeness, master: Likeness, ownUser: OwnUser): readonly Advice[] {
   const limits = LIMITS.flatMap((name, index) => {
     const [ours = null, theirs = null] = [own.limits[index], master.limits[index]];
     if (ours === null || theirs === null || ours >= theirs) return [];
@@ -156,14 +163,13 @@ function commandsLacked({ hidden: ours }: Likeness, { hidden: theirs }: Likeness
   return names.length === 0 ? [] : [{ problem: `does not know ${names.join(', ')}, unlike the master`, hint }];
 }
 
-function usersLacked(own: Likeness, master: Likeness, ownUser: string): readonly Advice[] {
+function usersLacked(own: Likeness, master: Likeness, { name: ownUser, isCompared }: OwnUser): readonly Advice[] {
   const [ours, theirs] = [own.users, master.users];
   if (typeof ours === 'string' || typeof theirs === 'string') return [];
   const lacks = ([name, wanted]: readonly [string, User]): string | null => {
     const user = ours.get(name);
     if (user === undefined) return "lacks the master's user";
-    // Quorate has logged in to both. During a rotation, not every monitor knows the other password yet.
-    const digests = name === ownUser ? [] : wanted.digests;
+    const digests = name === ownUser ? wanted.digests.filter(isCompared) : wanted.digests;
     if (!user.isOpen && (wanted.isOpen || digests.some((digest) => !user.digests.includes(digest))))
       return 'refuses a password that the master accepts for the user';
     // The audit tests the rights of a user that only Quorate has.
@@ -177,6 +183,14 @@ function usersLacked(own: Likeness, master: Likeness, ownUser: string): readonly
     problem: `${lack} ${namesText(found.flatMap((each) => (each.lack === lack ? each.name : [])))}`,
     hint: 'users are not replicated: run ACL SETUSER on it with "reset" and the rules that ACL LIST shows on the master, and save them in its aclfile or redis.conf',
   }));
+}
+
+/** The hashes of those passwords of a user that only the master accepts. */
+export function digestsLacked(own: Likeness, master: Likeness, name: string): readonly string[] {
+  const [ours = [], theirs = []] = [own, master].map(({ users }) =>
+    typeof users === 'string' ? [] : users.get(name)?.digests,
+  );
+  return theirs.filter((digest) => !ours.includes(digest));
 }
 
 /** Each release describes the same rights to commands in its own words, so they must not stop a rolling upgrade. */

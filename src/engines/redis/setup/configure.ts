@@ -7,13 +7,14 @@ import { fileURLToPath } from 'node:url';
 import { packageFile } from '../../../platform/files/package-file.js';
 import { replaceKeepingOwner } from '../../../platform/files/replace-file.js';
 import { copySteps, restore, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { refusal } from '../../contract/setup.js';
 import { digestOf } from '../audit/likeness.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { DELAY, FOR_EVER } from '../session/full-sync.js';
 import { NO_REWRITE, TITLE } from '../session/rewrite.js';
 import { administer, type Call } from './admin.js';
 import { lastNamed, placeOf, quoted, readDirectives, type Directive } from './directives.js';
-import { refusal, type Inspected } from './local-server.js';
+import type { Inspected } from './local-server.js';
 import { rehearse } from './rehearsal.js';
 
 export const MANAGED_NAME = 'redis-managed.conf';

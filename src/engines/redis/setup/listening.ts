@@ -7,10 +7,11 @@ import { isHostName, isLoopback, splitAddress } from '../../../platform/endpoint
 import { findLocalAddress, isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import { resolveHost } from '../../../platform/endpoint/resolve-host.js';
+import { refusal } from '../../contract/setup.js';
 import { addressesIn, hasWildcardFor, withAddresses, withWildcardsFor } from '../session/bind.js';
 import type { Change } from './configure.js';
 import { placeOf, readDirectives } from './directives.js';
-import { refusal, type Inspected } from './local-server.js';
+import type { Inspected } from './local-server.js';
 
 export interface ListeningRequest {
   readonly address: string;

@@ -3,7 +3,7 @@
 import { realpath } from 'node:fs/promises';
 import { isHostName } from '../../../platform/endpoint/host-port.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import type { Bypass, ServerProcess } from '../../contract/setup.js';
+import { refusal, type Bypass, type ServerProcess } from '../../contract/setup.js';
 import { readProcess, whyUnwritable } from '../audit/config-file.js';
 import { readLikeness, type Likeness } from '../audit/likeness.js';
 import { bypassIn, readPath } from '../audit/listeners.js';
@@ -12,7 +12,7 @@ import { parseInfo, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { DELAY } from '../session/full-sync.js';
-import { TITLE } from '../session/rewrite.js';
+import { readModuleFiles, TITLE } from '../session/rewrite.js';
 import { administer, LoginRefused, type Call, type Target } from './admin.js';
 import { lastNamed, placeOf } from './directives.js';
 import type { RedisConf } from './redis-conf.js';
@@ -92,10 +92,6 @@ export async function inspect(local: Local, logins: readonly RedisAuth[], addres
   return server;
 }
 
-export function refusal(message: string, remedy: string): AppError {
-  return new AppError('E_SETUP', message, { hint: `Nothing was changed. ${remedy}` });
-}
-
 /**
  * A rule may forward only the host's address, at which a server in protected mode does not answer, so both are tried. A
  * name may lead to a NAT router, which the monitor avoids.
@@ -111,13 +107,6 @@ export async function findBypass(
   const paths = await Promise.all(hosts.map((host) => read(host).catch(() => undefined)));
   const [found] = paths.flatMap((path) => bypassIn(path) ?? []);
   return found && { ...found, title, port: target.port };
-}
-
-/** Each module is a list that alternates between names and values. */
-async function readModuleFiles(link: RedisLink): Promise<readonly string[]> {
-  const reply = await link.call('MODULE', 'LIST');
-  const words = reply.kind === 'value' && Array.isArray(reply.value) ? reply.value.flat().map(String) : [];
-  return words.filter((word, index) => words[index - 1] === 'path' && word !== '');
 }
 
 /** The paths of a server whose process cannot be seen, as in a container, mean nothing on this host. */

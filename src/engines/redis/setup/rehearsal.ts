@@ -1,9 +1,10 @@
-// Proves that Redis would start with a configuration, by starting the server's own program as the server's user. That
-// process has no port, loads and saves no data, writes no log or PID file, and follows no master.
+// Proves that Redis would start with a configuration, by starting the server's own program as the server's user, and
+// with the server's view of the file systems, which its unit may have restricted. That process has no port, loads and
+// saves no data, writes no log or PID file, and follows no master.
 
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { chown, mkdtemp, readFile, readlink, rm } from 'node:fs/promises';
+import { chown, mkdtemp, open, readFile, readlink, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
@@ -30,7 +31,7 @@ export async function rehearse(directives: readonly Directive[], server: Running
   if (obstacle !== null) return obstacle;
   const scratch = await mkdtemp(join(tmpdir(), 'quorate-rehearsal-'));
   try {
-    const lines = [...directives.map(rehearsedLine), ...overrides(join(scratch, 'socket'))];
+    const lines = [...directives.map(rehearsedLine), ...overrides('/proc/self/fd/3/socket')];
     return obstacleIn(await run(lines, { ...server, scratch, needs: needsOf(directives, server.dir) }), directives);
   } finally {
     await rm(scratch, { recursive: true, force: true });
@@ -87,7 +88,9 @@ function needsOf(directives: readonly Directive[], dir: string): readonly string
  * parent was killed. Debian's program chooses what to be by its name.
  */
 const LAUNCHER = `use POSIX;
-my ($program, $uid, $gid, $groups, @needs) = @ARGV;
+my ($program, $root, $dir, $uid, $gid, $groups, @needs) = @ARGV;
+chroot $root or die "cannot enter $root: $!\\n" if $> == 0;
+chdir $dir or die "cannot enter $dir: $!\\n";
 if ($> == 0) { $) = "$gid $gid $groups"; POSIX::setgid($gid); POSIX::setuid($uid); }
 die "cannot become its user\\n" if $< != $uid || $> != $uid;
 while (my ($index, $right, $path) = splice @needs, 0, 3) {
@@ -107,8 +110,10 @@ interface Stage extends RunningServer {
 
 /** Returns what the server has printed until it was ready, or has exited. */
 async function run(lines: readonly string[], { pid, dir, scratch, needs }: Stage): Promise<string> {
-  // After an upgrade, the next start uses the new program.
-  const program = (await readlink(`/proc/${pid}/exe`)).replace(/ \(deleted\)$/, '');
+  // After an upgrade, the next start uses the new program, which the old sandbox may forbid.
+  const running = await readlink(`/proc/${pid}/exe`);
+  const program = running.replace(/ \(deleted\)$/, '');
+  const root = program === running ? `/proc/${pid}/root` : '/';
   const status = await readFile(`/proc/${pid}/status`, 'utf8');
   const [uid = '', gid = '', groups = ''] = [/^Uid:\s+(\d+)/m, /^Gid:\s+(\d+)/m, /^Groups:(.*)/m].map((form) =>
     form.exec(status)?.[1]?.trim(),
@@ -116,18 +121,21 @@ async function run(lines: readonly string[], { pid, dir, scratch, needs }: Stage
   await chown(scratch, Number(uid), Number(gid));
   const hasTls = lines.some((line) => /^\s*tls-port\s/i.test(line));
   const env = { PATH: '/usr/local/bin:/usr/bin:/bin' };
-  const child = spawn('perl', ['-e', LAUNCHER, program, uid, gid, groups, ...needs], { cwd: dir, env });
+  // The server may have its own /tmp, so it gets the directory for its socket as a descriptor.
+  const directory = await open(scratch);
+  const words = ['-e', LAUNCHER, program, root, dir, uid, gid, groups, ...needs];
+  const child = spawn('perl', words, { env, stdio: ['pipe', 'pipe', 'pipe', directory.fd] });
   let output = '';
   const collect = (chunk: Buffer): void => {
     output = `${output}${String(chunk)}`.slice(-MAX_OUTPUT_CHARS);
     if (READY.test(output)) child.kill('SIGKILL');
   };
-  child.stdout.on('data', collect);
-  child.stderr.on('data', collect);
+  child.stdout?.on('data', collect);
+  child.stderr?.on('data', collect);
   // A program that was built without TLS does not know that directive.
   const text = [...lines, ...(hasTls ? ['tls-port 0'] : []), ''].join('\n');
-  child.stdin.on('error', () => undefined).end(text, 'latin1');
-  await new Promise((done, fail) => child.on('close', done).on('error', fail));
+  child.stdin?.on('error', () => undefined).end(text, 'latin1');
+  await new Promise((done, fail) => child.on('close', done).on('error', fail)).finally(() => directory.close());
   return output;
 }
 

@@ -7,6 +7,7 @@ import { AppError } from '../../../platform/errors.js';
 import { COPY_SUFFIX, copyLargeFile, remove, stepsAs, unusedPath, type Step } from '../../../platform/files/steps.js';
 import { countText } from '../../../platform/values/measure-text.js';
 import {
+  refusal,
   REPLACE_DATA_HINT,
   type EngineSetup,
   type FoundServer,
@@ -14,7 +15,7 @@ import {
   type Preparation,
   type ReplicaRequest,
 } from '../../contract/setup.js';
-import { blindSpots, differences, readLikeness, type Likeness } from '../audit/likeness.js';
+import { blindSpots, differences, digestOf, readLikeness, type Likeness } from '../audit/likeness.js';
 import type { RedisAuth } from '../connection/greeting.js';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { renamedIn } from '../connection/renamed.js';
@@ -26,7 +27,7 @@ import { administer, loginsWith } from './admin.js';
 import { MANAGED_NAME, planConfiguration, type Change } from './configure.js';
 import { findInstances } from './instances.js';
 import { exposedBy, planListening, type Listening } from './listening.js';
-import { inspect, refusal, type Inspected, type Local } from './local-server.js';
+import { inspect, type Inspected, type Local } from './local-server.js';
 import type { RedisConf } from './redis-conf.js';
 import { isVerifiable, localTarget, pemsOf } from './tls.js';
 
@@ -166,8 +167,9 @@ async function readMaster({ conf }: Inspected, { group: { servers, auth, tls }, 
 function comparisonOf({ title, likeness }: Inspected, master: Likeness | undefined, wanted: RedisAuth): string[] {
   if (master === undefined) return [];
   const user = wanted.user ?? 'default';
+  const isCompared = (digest: string): boolean => digest !== digestOf(wanted.password ?? '');
   return [
-    ...differences(likeness, master, user).map(
+    ...differences(likeness, master, { name: user, isCompared }).map(
       ({ problem, hint }) => `Check: ${title} will be not promotable, because it ${problem}; ${hint}`,
     ),
     ...blindSpots(likeness, master, user).map(({ problem, hint }) => `Check: ${title} ${problem}; ${hint}`),

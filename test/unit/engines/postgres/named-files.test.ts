@@ -35,7 +35,13 @@ describe("the files that the master's PostgreSQL configuration names", () => {
     const group = install(own, configFile);
     const [found] = await postgresSetup.find({ configFiles: [at()], known: [{ group, port: 5432 }] });
     if (found === undefined) throw new Error('found no server');
-    const host = { address: '10.0.0.6', directory: at(), currentPassword: null, hasVirtualAddress: false };
+    const host = {
+      address: '10.0.0.6',
+      directory: at(),
+      currentPassword: null,
+      isService: false,
+      hasVirtualAddress: false,
+    };
     return found.planReplica({ ...host, group, description, replacesData: false }).then(
       () => null,
       (error: unknown) =>

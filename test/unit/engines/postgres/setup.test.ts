@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { dropInText } from '../../../../src/engines/postgres/setup/agent-access.js';
-import { trustRules } from '../../../../src/engines/postgres/setup/trust-rules.js';
+import { trustRules } from '../../../../src/engines/postgres/host/trust-rules.js';
 import { parseSyncNames } from '../../../../src/engines/postgres/sql/sync-names.js';
 import { useTempDirectory } from '../../../kit/temp-directory.js';
 

@@ -49,9 +49,15 @@
       delegate_to: "{{ quorate_members | first | default(inventory_hostname) }}"
       run_once: true
       when: quorate_members != [] and quorate_newcomers != []
+      register: quorate_invitation
       changed_when: false
       failed_when: false
       no_log: true
+
+    - name: Report why ts invite has failed
+      ansible.builtin.fail:
+        msg: "{{ quorate_invitation.stderr | default(quorate_invitation.msg, true) }}"
+      when: inventory_hostname in quorate_newcomers and quorate_invitation.rc | default(0) != 0
 
     - name: Set up the other hosts
       ansible.builtin.include_tasks: setup.yml

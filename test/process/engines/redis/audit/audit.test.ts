@@ -107,6 +107,24 @@ describe('the audit of a Redis server', () => {
     ]);
   });
 
+  it("finds a second password of Quorate's own user the second time, unless a rotation has brought it", async () => {
+    const lines = ['user quorate on >old ~* &* +@all'];
+    const master = await freshRedis(...lines);
+    const replica = await freshReplica(master, ...lines);
+    const auth = { user: 'quorate', password: 'old', passwords: ['old', 'new'] };
+    const attachInGroup = attacher({ hasLeases: true, auth });
+    const [toMaster, toReplica] = [master, replica].map(({ id }) => attachInGroup(id));
+    const isRefusing = async () =>
+      (await toReplica?.advise?.(TIMEOUT_MS))?.some(({ problem }) => problem.includes('refuses a password'));
+    await toMaster?.advise?.(TIMEOUT_MS);
+    await master.cli('ACL', 'SETUSER', 'quorate', '>new');
+    expect([await isRefusing(), await isRefusing()]).to.deep.equal([false, false]);
+    await master.cli('ACL', 'SETUSER', 'quorate', '>of-the-application');
+    expect([await isRefusing(), await isRefusing()]).to.deep.equal([false, true]);
+    await replica.cli('ACL', 'SETUSER', 'quorate', '>of-the-application');
+    expect(await isRefusing()).to.equal(false);
+  });
+
   it('lets a change of a user reach a replica after the master has failed, and then holds nothing against it', async () => {
     const master = await freshRedis('user app on >old ~* +@all');
     const replica = await freshReplica(master, 'user app on >old ~* +@all');

@@ -2,8 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../../platform/endpoint/host-port.js';
-import { readOrEmpty } from '../host/data-directory.js';
-import { configFilesIn } from './named-files.js';
+import { configFilesIn, readOrEmpty } from './data-directory.js';
 
 /** Each with its file and line. `parents` are the files that include this one. */
 export function trustRules(file: string, parents: readonly string[] = []): readonly string[] {
