@@ -9,7 +9,7 @@ import { isForbidding, refusalText, settingOf, textOf, type ErrorReply, type Red
 import { transact, type Command } from '../connection/transaction.js';
 import { commandsToSet, fenceOver, isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 import { DELAY, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
-import { isMarked } from '../session/rewrite.js';
+import { isMarked, readModuleFiles, unlistedModule } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 
 export interface PasswordRequest extends PasswordChange {
@@ -38,7 +38,7 @@ export async function changePassword(peer: RedisPeer, request: PasswordRequest):
   const file = (await isMarked(link))
     ? (findField(textOf(await link.call('INFO', 'server')), 'config_file') ?? '')
     : '';
-  const obstacle = file === '' ? null : whyNotSaved(await request.askAboutFile('startup', file), user, file);
+  const obstacle = file === '' ? null : await whyNotSaved(link, request, file);
   if (obstacle !== null) return forbidden(obstacle);
   if (step === 'check') return checkRights(link, user);
   const commands = [
@@ -52,9 +52,13 @@ export async function changePassword(peer: RedisPeer, request: PasswordRequest):
 }
 
 /** Only CONFIG REWRITE can save a password, so the lines that it repeats must be removed afterwards. */
-function whyNotSaved(startup: string, user: string, file: string): string | null {
+async function whyNotSaved(link: RedisLink, { user, askAboutFile }: PasswordRequest, file: string) {
+  const startup = await askAboutFile('startup', file);
   if (!startup.startsWith('done'))
     return `would not start after a rewrite of ${file}, which cannot be read (${startup})`;
+  const module = unlistedModule(await readModuleFiles(link), startup);
+  if (module !== undefined)
+    return `may not start after a rewrite of ${file}: load the module ${module} in that file, and not on the command line`;
   if (!startup.split(' ').includes(`user:${Buffer.from(user).toString('hex')}`)) return null;
   return `would forget the new password at its next restart: move the line of the user ${user} from its included file to ${file}`;
 }

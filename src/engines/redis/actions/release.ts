@@ -13,7 +13,7 @@ import {
   type Settings,
 } from '../limits/found-settings.js';
 import { isFence, limitsIn, READ_LIMITS, type WriteLimits } from '../limits/write-limits.js';
-import { isMarked, setMark } from '../session/rewrite.js';
+import { isMarked, readModuleFiles, setMark, unlistedModule } from '../session/rewrite.js';
 import type { RedisPeer } from '../session/session.js';
 
 export interface ReleaseRequest {
@@ -24,7 +24,7 @@ export interface ReleaseRequest {
   readonly own: WriteLimits | null;
   readonly given: WriteLimits | null;
   /** Sends a request about redis.conf to `quorate-process`, which unlike the monitor may read and edit it. */
-  readonly askAboutFile: (verb: 'settings' | 'uninclude' | 'deduplicate', file: string) => Promise<string>;
+  readonly askAboutFile: (verb: 'settings' | 'startup' | 'uninclude' | 'deduplicate', file: string) => Promise<string>;
 }
 
 /** What `quorate-process` has read. */
@@ -64,6 +64,9 @@ export async function release(peer: RedisPeer, request: ReleaseRequest): Promise
   const isReadable = (await request.askAboutFile('deduplicate', path)).startsWith('done');
   if (!isReadable && (await isMarked(link))) return persistUnseen(peer, path, 'an included file cannot be read');
   await setMark(link, false);
+  const module = unlistedModule(await readModuleFiles(link), await request.askAboutFile('startup', path));
+  if (module !== undefined)
+    return notRewritten(file, `does not rewrite ${path}, which would repeat the module ${module}`);
   const rewritten = await link.call('CONFIG', 'REWRITE');
   const tidied = isReadable ? await request.askAboutFile('deduplicate', path) : 'done';
   if (!tidied.startsWith('done'))
@@ -71,9 +74,17 @@ export async function release(peer: RedisPeer, request: ReleaseRequest): Promise
       `may not start again: ${detailOf(tidied)}. Remove the lines from ${path} that its includes have too`,
     );
   if (rewritten.kind === 'value') return { isDone: true, warning: null };
-  const problem = `cannot rewrite ${path} (${rewritten.text})`;
-  return file.isFenced
-    ? notDone(`would start fenced: it ${problem}. Make the file and its directory writable for Redis, or ${BY_HAND}`)
+  const remedy = 'Make the file and its directory writable for Redis';
+  return notRewritten(file, `cannot rewrite ${path} (${rewritten.text})`, remedy);
+}
+
+function notRewritten(
+  { isFenced }: ConfigFile,
+  problem: string,
+  remedy = 'Load the module in that file',
+): ReleaseResult {
+  return isFenced
+    ? notDone(`would start fenced: it ${problem}. ${remedy}, or ${BY_HAND}`)
     : { isDone: true, warning: `${problem}. Check that the replicaof line there matches its role` };
 }
 

@@ -13,7 +13,7 @@ import { textOf } from '../connection/reply.js';
 import { settingsIn, type Settings } from '../limits/found-settings.js';
 import { FENCE_REPLICAS, LAG_SECONDS } from '../limits/write-limits.js';
 import { DELAY, FOR_EVER } from '../session/full-sync.js';
-import { isMarked, setMark } from '../session/rewrite.js';
+import { isMarked, readModuleFiles, setMark, unlistedModule } from '../session/rewrite.js';
 import type { Finding } from './finding.js';
 
 /** The monitor may not read redis.conf, so `quorate-process` does. The groups of a monitor share one. */
@@ -50,7 +50,7 @@ export class NextStart {
   isFenced = false;
   readonly #options: NextStartOptions;
   #latest: readonly Finding[] = [];
-  #process = { instance: '', file: '', dropsSavePoints: false };
+  #process = { instance: '', file: '', dropsSavePoints: false, modules: [] as readonly string[] };
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #turnAtMs: number | null = null;
   #running: Promise<void> | null = null;
@@ -92,7 +92,8 @@ export class NextStart {
     const values = settingsIn(reply);
     this.isFenced = reply.startsWith('done') && missingFence(values).length === 0;
     const flags = reply.split(' ');
-    if (isLed() && !this.#isClosed && flags.includes('defining')) await setMark(link, true);
+    const wouldRepeat = flags.includes('defining') || unlistedModule(this.#process.modules, reply) !== undefined;
+    if (isLed() && !this.#isClosed && wouldRepeat) await setMark(link, true);
     this.#isMarked = await isMarked(link);
     if (!reply.startsWith('done')) {
       this.#dueAtMs = timers.nowMs() + INTERVAL_MS.unreadable;
@@ -134,7 +135,8 @@ export class NextStart {
     const info = textOf(await link.call('INFO', 'server'));
     const file = findField(info, 'config_file');
     const dropsSavePoints = Number.parseInt(findField(info, 'redis_version') ?? '', 10) >= 7;
-    if (file !== undefined) this.#process = { instance, file: copyOf(file), dropsSavePoints };
+    const modules = await readModuleFiles(link);
+    if (file !== undefined) this.#process = { instance, file: copyOf(file), dropsSavePoints, modules };
     return file ?? '';
   }
 
