@@ -430,7 +430,7 @@ describe('PostgreSQL with tls', () => {
     await forkAndRewind(master, standby);
   });
 
-  it('is made to listen on a virtual address that only the cluster configuration lists', async () => {
+  it('is made to listen on a virtual address that only the cluster configuration lists, unless that exposes a trust rule', async () => {
     const master = await tlsGroup({}).startMaster();
     const wildcards = () =>
       master.files.sql("select 1 from pg_file_settings where name = 'listen_addresses' and setting = '*'");
@@ -440,6 +440,10 @@ describe('PostgreSQL with tls', () => {
       group: null,
       addresses: { virtualAddresses: ['192.0.2.9'], readerAddresses: [] },
     });
+    const concerns = async () => JSON.stringify(await master.send({ kind: 'status', group: null }));
+    await waitFor('the rule', async () => /needs no password .*host all all all trust/.test(await concerns()), 60_000);
+    expect(await wildcards()).to.deep.equal([]);
+    writeFileSync(master.files.hbaFile, readFileSync(master.files.hbaFile, 'utf8').replace('all trust', 'all md5'));
     await waitFor('the wildcard', async () => (await wildcards()).length > 0, 60_000);
   });
 

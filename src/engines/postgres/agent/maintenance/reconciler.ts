@@ -8,6 +8,7 @@ import { missingRole } from '../../host/role.js';
 import { listensOnOwnAddress, unservedAddresses } from '../../host/listening.js';
 import { hasUnmanagedStandbys, leftoverRecoveryTargets, missingSettings } from '../../host/required-settings.js';
 import { STANDBY_SILENCE_MS } from '../../host/keys.js';
+import { trustRules } from '../../host/trust-rules.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal, passwordOf } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
@@ -39,6 +40,10 @@ const STALLED_MS = 3000;
 /** No client relies on a server while it is first prepared after a clone or rewind, so it needs no `allow_restart`. */
 const FRESH_MS = 60_000;
 
+const LISTEN = 'listen_addresses';
+const LISTENING = `select current_setting('${LISTEN}') as now, current_setting('hba_file') as hba_file,
+  (select setting from pg_file_settings where lower(name) = '${LISTEN}' order by seqno desc limit 1) as next`;
+
 export class Reconciler {
   /** Why the server is not part of the group yet; null when it is. */
   problem: Problem | null = null;
@@ -54,6 +59,8 @@ export class Reconciler {
   #prepared = { key: '', atMs: 0 };
   /** `listen_addresses` of the server when it was last prepared. */
   #listensOn: string | null = null;
+  /** The `trust` rule because of which the server is not made to listen on its virtual addresses. */
+  #openRule: string | undefined;
   /** From the adoption until the server is prepared. */
   #isJustAdopted = false;
   #comparedAtMs = 0;
@@ -76,7 +83,11 @@ export class Reconciler {
   #listeningConcerns(): readonly Concern[] {
     const { site } = this.#options;
     const unserved = this.#listensOn === null ? [] : unservedAddresses(site, this.#listensOn);
-    const text = `${site.server} does not listen on ${unserved.join(', ')} until it is restarted with listen_addresses = '*'. Run: ts restart`;
+    const remedy =
+      this.#openRule === undefined
+        ? " until it is restarted with listen_addresses = '*'. Run: ts restart"
+        : `: listen_addresses = '*' would expose a rule that needs no password (${this.#openRule}). Require a password there, or set listen_addresses yourself. Then run: ts restart`;
+    const text = `${site.server} does not listen on ${unserved.join(', ')}${remedy}`;
     return unserved.length === 0 ? [] : [{ word: 'not listening', text }];
   }
 
@@ -195,6 +206,15 @@ export class Reconciler {
     );
   }
 
+  /** `ts setup` and `ts join` have asked about the addresses of that time. Nobody has about one that was added later. */
+  async #findOpenRule(): Promise<string | undefined> {
+    const { site, sessions } = this.#options;
+    const [found = {}] = await sessions.slow().query(LISTENING);
+    const [now, next] = [found['now'] ?? '', found['next'] ?? found['now'] ?? ''];
+    const isLater = !this.#isJustAdopted && listensOnOwnAddress(site, now) && unservedAddresses(site, next).length > 0;
+    return isLater ? trustRules(found['hba_file'] ?? '')[0] : undefined;
+  }
+
   /** Returns the names of the settings that are pending a restart. */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
@@ -203,7 +223,8 @@ export class Reconciler {
     const all = await missingIf(false);
     const isRaise = all.some(({ name }) => name === 'max_wal_senders');
     const missing = isRaise && (await this.#hasUnmanagedStandbys(facts)) ? await missingIf(true) : all;
-    const wanted = missing.filter(({ name }) => !this.#undone.has(name));
+    this.#openRule = missing.some(({ name }) => name === LISTEN) ? await this.#findOpenRule() : undefined;
+    const wanted = missing.filter(({ name }) => !this.#undone.has(name) && (name !== LISTEN || !this.#openRule));
     this.#former.clear();
     for (const { name } of wanted.filter(({ needsRestart }) => needsRestart))
       this.#former.set(name, firstValue(await sessions.slow().query(`show ${name}`)) ?? '');
