@@ -7,6 +7,7 @@ import { splitAddress } from '../platform/endpoint/host-port.js';
 import { isoTime } from '../platform/values/times.js';
 import { groupsText, listText, outcomesText, serversText, type Outcome } from '../texts/outcome-text.js';
 import { podAdvice } from '../texts/pod-text.js';
+import { unrevokedText } from '../texts/rotation-text.js';
 import type { ClusterView, GroupView, HostView } from './cluster-view.js';
 import type { FactDocument } from './fact.js';
 import { isServing } from './group-status.js';
@@ -15,7 +16,7 @@ import { documentSchema, string, stringOrNull, type Infer } from './schema.js';
 import { bySeverity, SEVERITIES } from './severity.js';
 
 export const findingSchema = documentSchema(() => ({
-  /** For programs: `host-unreachable`, `monitor-down`, `group`, `operation`, `backup`, `single-server`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
+  /** For programs: `host-unreachable`, `monitor-down`, `group`, `operation`, `backup`, `single-server`, `not-revoked`, `starting`, `upgrade-ready`, or the kind of a [note](#notes) or of a [finding about a host's file](../guides/configuration.md#the-file-on-each-host). */
   kind: string,
   /** `critical`, `warning`, or `notice` if it affects neither clients nor failover. */
   severity: z.enum(SEVERITIES),
@@ -43,6 +44,7 @@ const FINDERS: readonly ((cluster: ClusterView) => readonly Finding[])[] = [
   failingChannels,
   engineNotices,
   loneServers,
+  unrevokedHosts,
   unfinishedUpgrade,
 ];
 
@@ -332,6 +334,12 @@ function loneServers({ groups, hosts, supervisor }: ClusterView): readonly Findi
   const text = `Nothing can take over in ${groupsText(names)}: there is no second server.`;
   const advice = hosts.length === 1 && supervisor.namespace === undefined ? 'To add a host: ts invite' : null;
   return names.length === 0 ? [] : [{ kind: 'single-server', severity: 'notice', text, advice, groups: names }];
+}
+
+function unrevokedHosts({ supervisor }: ClusterView): readonly Finding[] {
+  const hosts = supervisor.joining.unrevokedHosts();
+  if (hosts.length === 0) return [];
+  return [{ kind: 'not-revoked', severity: 'notice', ...unrevokedText(hosts), groups: [] }];
 }
 
 function unfinishedUpgrade({ upgrade: { state, text } }: ClusterView): readonly Finding[] {

@@ -78,15 +78,25 @@ export function authorityOf(file: HostFile): string | undefined {
   return isSelfUpdating(file) ? file.external.texts.get('monitor.tls.ca_file') : undefined;
 }
 
+/** Clients pin the authority, so it cannot renew itself. */
+export const AUTHORITY_DAYS = 30 * 365;
+
+/** A certificate is valid since long before its creation, so that is derived from its expiry, which has whole seconds. */
+export function isCreatedBefore(authorityCert: string, unixMs: number): boolean {
+  return Date.parse(new X509Certificate(authorityCert).validTo) - AUTHORITY_DAYS * 86_400_000 + 1000 <= unixMs;
+}
+
 /** `text` is what root on each host needs in order to install the authority with this certificate. */
 export function successionRight(cert: string, text: string): string {
-  return `${SUCCESSION}${idOf(cert)} ${Buffer.from(text).toString('base64url')}`;
+  return `${SUCCESSION}${authorityId(cert)} ${Buffer.from(text).toString('base64url')}`;
 }
 
 /** The text of the succession that this host's authority has signed; null if there is none. Of several, the first counts. */
 export function pendingSuccession(file: HostFile, permits: readonly Permit[]): string | null {
   const successions = permittedBy(file, permits.filter(isSuccession)).filter((right) => right.startsWith(SUCCESSION));
-  const pending = successions.map((right) => right.split(' ')).find(([, id]) => id !== idOf(authorityOf(file) ?? ''));
+  const pending = successions
+    .map((right) => right.split(' '))
+    .find(([, id]) => id !== authorityId(authorityOf(file) ?? ''));
   return pending === undefined ? null : Buffer.from(pending[2] ?? '', 'base64url').toString();
 }
 
@@ -96,7 +106,8 @@ function isSuccession({ rights }: Permit): boolean {
   return rights.some((right) => right.startsWith(SUCCESSION));
 }
 
-function idOf(cert: string): string {
+/** A short name for the authority with this certificate. */
+export function authorityId(cert: string): string {
   return createHash('sha256').update(new X509Certificate(cert).raw).digest('hex').slice(0, 16);
 }
 

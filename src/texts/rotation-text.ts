@@ -1,5 +1,7 @@
 // What operators read about a rotation. A null group stands for the cluster secret.
 
+import { listText } from './outcome-text.js';
+
 export function credentialText(group: string | null): string {
   return group === null ? 'the cluster secret' : `the password of ${group}`;
 }
@@ -32,4 +34,12 @@ export function unfinishedText(group: string | null, step: 'add' | 'prefer'): st
 /** Completes "On HOST, ". */
 export function staleFileText(group: string | null, path: string): string {
   return `${path} is outdated, because ${credentialText(group)} has been rotated. To update it, run there as root: ts rotate save`;
+}
+
+export function unrevokedText(hosts: readonly string[]): { readonly text: string; readonly advice: string } {
+  const has = hosts.length === 1 ? 'has' : 'have';
+  return {
+    text: `${listText(hosts)} ${has} been removed, but still ${has} the key of the cluster's certificate authority.`,
+    advice: 'To revoke that key and the cluster secret, run as root on a host: ts rotate secret && ts rotate authority',
+  };
 }

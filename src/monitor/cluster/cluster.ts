@@ -153,9 +153,14 @@ export class Cluster {
   }
 
   formerHosts(): readonly MonitorId[] {
-    const { record, removedAtUnixMs, config } = this.#core.state;
-    const recorded = record.groupState?.former.flatMap(({ monitor }) => monitor ?? []) ?? [];
+    const { removedAtUnixMs, config } = this.#core.state;
+    const recorded = this.removals().flatMap(({ monitor }) => monitor ?? []);
     return removedAtUnixMs === null ? recorded : [...recorded, config.self];
+  }
+
+  /** Of the hosts that have not returned, oldest first. */
+  removals(): GroupState['former'] {
+    return this.#core.state.record.groupState?.former ?? [];
   }
 
   snapshot(): GroupSnapshot {

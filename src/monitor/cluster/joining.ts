@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../../api/join.js';
 import type { JoinControl } from '../../api/supervisor.js';
 import type { Members } from '../../config/cluster/proposal.js';
-import { authorityOf, isSelfUpdating } from '../../config/permits.js';
+import { authorityId, authorityOf, isCreatedBefore, isSelfUpdating } from '../../config/permits.js';
 import { isTakeoverOver } from '../../config/takeover.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
@@ -23,7 +23,7 @@ import type { RootRequests } from './root-requests.js';
 
 export interface JoiningOptions {
   readonly file: TrackedFile;
-  readonly cluster: Pick<Cluster, 'snapshot' | 'level'>;
+  readonly cluster: Pick<Cluster, 'snapshot' | 'level' | 'removals'>;
   readonly reports: HostReports['latest'];
   readonly credentials: Pick<Credentials, 'keyring'>;
   readonly members: () => Members;
@@ -48,7 +48,10 @@ export class Joining implements JoinControl {
       file: join(dirname(file.started.config.stateFile), 'invitations.json'),
       level: () => cluster.level(),
       monitorKey: () => file.loaded.config.tls?.key ?? null,
-      generation: () => [...credentials.keyring().map(({ number }) => number), authorityOf(file.loaded)].join(),
+      generation() {
+        const authority = authorityOf(file.loaded);
+        return [...credentials.keyring().map(({ number }) => number), authority && authorityId(authority)].join();
+      },
       members: () => this.members(),
       running: () =>
         cluster.snapshot().monitors.flatMap((each) => (each.isLive ? splitAddress(each.monitor).host : [])),
@@ -60,6 +63,15 @@ export class Joining implements JoinControl {
     const { hosts, servers } = this.#options.members();
     const admissions = hosts.flatMap((host) => this.#options.reports.of(host)?.admission ?? []);
     return { hosts, servers: Object.fromEntries(servers), admissions };
+  }
+
+  unrevokedHosts(): readonly string[] {
+    const { file, cluster } = this.#options;
+    const authority = authorityOf(file.loaded);
+    return cluster
+      .removals()
+      .filter(({ atUnixMs }) => authority !== undefined && isCreatedBefore(authority, atUnixMs))
+      .flatMap(({ monitor }) => (monitor === null ? [] : splitAddress(monitor).host));
   }
 
   invite(invitation: Invitation): string {

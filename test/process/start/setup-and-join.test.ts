@@ -270,7 +270,9 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await present(original, 'Would list');
     await pull(1);
     expect(fileOf(1).monitor.peers).to.have.length(4);
-    await ts('remove', 'host', site.address(4), ...config(1));
+    const { stdout } = await ts('remove', 'host', site.address(4), ...config(1));
+    expect(stdout).to.match(/has been removed, but still has the key.*ts rotate secret && ts rotate authority/);
+    expect((await ts('status', ...config(2))).stdout).to.include('but still has the key');
     await pull(1);
     expect(fileOf(1).monitor.peers).to.have.length(3);
   });
@@ -293,6 +295,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
 
   it('rotates its authority, also for a host that is absent, and then accepts nothing of the old one @long', async () => {
     const [old, oldKey] = ['ca.pem', 'ca.key'].map((name) => readFileSync(etc(1, name), 'utf8'));
+    await ts('rotate', 'secret', ...config(1));
     const earlier = await invite();
     const install = (n: number) =>
       waitFor(`the authority on host ${n}`, async () => (await pull(n)).includes('is installed'));
@@ -303,6 +306,7 @@ describe('a cluster that is made with ts setup and ts join', () => {
     await site.settle([1, 2, 3]);
     await install(3);
     expect((await rotation).stdout).to.include('is in force on 127.0.5.1, 127.0.5.2, 127.0.5.3');
+    expect((await ts('status', ...config(2))).stdout).not.to.include('but still has the key');
     const keys = [1, 2, 3].map((n) => readFileSync(etc(n, 'ca.key'), 'utf8'));
     expect(new Set([oldKey, ...keys]).size).to.equal(2);
     for (const ca of [old, readFileSync(etc(1, 'ca.pem'))]) {

@@ -12,6 +12,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import type { Extension, Name, X509CertificateCreateParamsBase } from '@peculiar/x509';
+import { AUTHORITY_DAYS } from '../../../config/permits.js';
 import { isHostName } from '../../../platform/endpoint/host-port.js';
 
 /** Both are PEM-encoded. */
@@ -21,8 +22,6 @@ export interface Authority {
 }
 
 const DAY_MS = 86_400_000;
-/** Clients pin the authority, so it cannot renew itself. */
-const AUTHORITY_DAYS = 30 * 365;
 const CERTIFICATE_DAYS = 365;
 /** Leaves months to notice a renewal that fails. */
 const RENEWAL_DAYS = 120;
