@@ -50,7 +50,10 @@ export async function rotateAuthority(io: Io, options: ChangeOptions & { readonl
   const { hosts, admissions } = await withMonitor(io, local, fetchMembers);
   const recipients = hosts.map((monitor) => hostKeyOf(monitor, admissions, old));
   if (pendingSuccession(file, readPermits(file.config)) !== null) throw notInstalled([file.config.monitor]);
-  const names = hosts.map((monitor) => splitAddress(monitor).host).join(', ');
+  const names = hosts
+    .map((monitor) => splitAddress(monitor).host)
+    .toSorted()
+    .join(', ');
   if (options.dryRun === true) return printDone(io, options, `Would give a new certificate authority to ${names}.`);
   const authority = await createAuthority(Date.now());
   const keys = Object.fromEntries(recipients.map((key) => [key, seal(authority.key, key, [])]));
