@@ -16,6 +16,7 @@ import type { Daemon } from './daemon.js';
 import type { Environment } from './host/environment.js';
 import { logEvents } from './events/event-log.js';
 import { putFailoverFirst } from './core/failover-first.js';
+import { awaitingPort } from '../ports/http/awaited-port.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
 import { cacheSnapshots } from './groups/snapshot-cache.js';
 import { RespServer } from '../ports/resp/server.js';
@@ -145,9 +146,9 @@ async function createHttpPorts(
     metrics,
     lag,
   };
-  const forPatroni = (config.patroniPorts ?? []).map((patroni) =>
-    createHttpServer({ ...main, host: patroni.listen ?? host, port: patroni.port, patroni, tls: optionalTls }),
-  );
+  const forPatroni = (config.patroniPorts ?? [])
+    .map((patroni) => ({ ...main, host: patroni.listen ?? host, port: patroni.port, patroni, tls: optionalTls }))
+    .map((each) => awaitingPort(createHttpServer(each), options.timers, options.log));
   return { servers: [createHttpServer(main), ...forPatroni], sources: [metrics, lag, scheduler] };
 }
 

@@ -13,10 +13,11 @@ export const nodeTcp: Tcp = {
   connect: (target) => connect(target),
   listen: (server, address) =>
     new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(address, () => {
-        server.off('error', reject);
-        resolve();
-      });
+      const settle = (error?: Error): void => {
+        server.off('error', settle).off('listening', settle);
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      server.on('error', settle).on('listening', settle).listen(address);
     }),
 };

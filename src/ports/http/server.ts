@@ -107,10 +107,10 @@ function interceptConnections(
   };
 }
 
-function listenError(cause: unknown, { host, port, patroni }: HttpServerOptions): AppError {
+function listenError(cause: unknown, { host, port }: HttpServerOptions): AppError {
   if (errorCode(cause) === 'EADDRINUSE') {
     return new AppError('E_PORT_IN_USE', `HTTP port in use: ${joinAddress(host, port)}`, {
-      hint: `Stop the program that is using the port, or change ${patroni === undefined ? 'http_port' : 'patroni_ports'}.`,
+      hint: 'Stop the program that is using the port, or change http_port.',
       cause,
     });
   }

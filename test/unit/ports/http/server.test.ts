@@ -1,9 +1,15 @@
-import { createConnection } from 'node:net';
+import { createConnection, createServer } from 'node:net';
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
+import { nodeTcp } from '../../../../src/platform/endpoint/tcp.js';
+import { AppError } from '../../../../src/platform/errors.js';
+import { awaitingPort } from '../../../../src/ports/http/awaited-port.js';
+import { listLog } from '../../../kit/list-log.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
 import { ask } from '../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { refusal } from '../../../kit/refusal.js';
+import { waitFor } from '../../../kit/wait-for.js';
 import { errorOf, useHttpBed } from './use-http-bed.js';
 
 describe('the HTTP server', () => {
@@ -127,6 +133,25 @@ describe('the HTTP server', () => {
     const error = await refusal(bed.startOther({ port: bed.server.port }));
     expect(error.code).to.equal('E_PORT_IN_USE');
     expect(error.message).to.include(`HTTP port in use: 127.0.0.1:${bed.server.port}`);
+  });
+
+  it('takes an awaited port as soon as it is free', async () => {
+    const [other, timers, lines] = [await bed.startOther({}), createManualTimers(), [] as string[]];
+    const { port } = other.server;
+    const server = createServer();
+    const listen = () =>
+      nodeTcp.listen(server, { host: other.host, port }).catch(() => {
+        throw new AppError('E_PORT_IN_USE', 'in use');
+      });
+    const awaited = awaitingPort({ port, listen, close: async () => void server.close() }, timers, listLog(lines));
+    await awaited.listen();
+    timers.advance(100);
+    await waitFor('another attempt', () => timers.waiting().length === 1);
+    expect(server.listenerCount('listening')).to.equal(0);
+    await other.server.close();
+    timers.advance(100);
+    await awaited.close();
+    expect(lines).to.deep.equal(['warn: port in use: waiting until it is free', 'info: port taken over']);
   });
 
   it('rejects with E_LISTEN when the address does not belong to this host', async () => {
