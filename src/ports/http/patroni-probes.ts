@@ -46,8 +46,18 @@ function patroniFitnessOf(local: LocalServer, query: URLSearchParams, neverRead:
     isPrimary,
     isReadableMaster: isPrimary,
     isReplica: isStandby && !view.isSyncing && isNear && hasState && !neverRead.includes(server.server),
+    isSynchronous: strict.isSynchronous && isAmongFirst(local, neverRead),
     isReady: isPrimary || strict.isReady,
   };
+}
+
+/** With Patroni, as many standbys pass `/sync` as a commit waits for, and the others pass `/async`. */
+function isAmongFirst({ snapshot, server: own }: LocalServer, neverRead: readonly string[]): boolean {
+  const earlier = snapshot.servers.filter(
+    ({ server, isSynchronous, isLinked, isSdown }) =>
+      server < own.server && isSynchronous === true && isLinked && !isSdown && !neverRead.includes(server),
+  );
+  return earlier.length < (snapshot.acknowledgements?.required ?? 1);
 }
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];

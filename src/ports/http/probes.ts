@@ -35,6 +35,8 @@ export interface Fitness {
   /** A replica that readers may use. */
   readonly isReplica: boolean;
   readonly isSynchronous: boolean;
+  /** Differs from `isSynchronous` only on a port for Patroni's checks. */
+  readonly isInQuorum: boolean;
   readonly isReady: boolean;
   readonly isRunning: boolean;
 }
@@ -54,15 +56,21 @@ export const CHECKS: readonly (readonly [paths: readonly string[], summary: stri
       (is) => is.isReadableMaster || is.isReplica,
     ],
     [
-      ['/sync', '/synchronous', '/quorum'],
+      ['/sync', '/synchronous'],
       'passes `/replica`, and the master counts its acknowledgements',
       (is) => is.isReplica && is.isSynchronous,
     ],
+    [['/quorum'], 'passes `/sync`', (is) => is.isReplica && is.isInQuorum],
     [['/async', '/asynchronous'], 'passes `/replica`, but not `/sync`', (is) => is.isReplica && !is.isSynchronous],
     [
-      ['/read-only-sync', '/read-only-synchronous', '/read-only-quorum'],
+      ['/read-only-sync', '/read-only-synchronous'],
       'passes `/sync`, or is the master',
       (is) => is.isReadableMaster || (is.isReplica && is.isSynchronous),
+    ],
+    [
+      ['/read-only-quorum'],
+      'passes `/quorum`, or is the master',
+      (is) => is.isReadableMaster || (is.isReplica && is.isInQuorum),
     ],
     [['/standby-leader', '/standby_leader'], 'leads a standby cluster, which it never does', () => false],
     [['/readiness'], 'passes `/primary` or `/replica`, whatever `never_read` says', (is) => is.isReady],
@@ -85,6 +93,7 @@ export const UNFIT: Fitness = {
   isReadableMaster: false,
   isReplica: false,
   isSynchronous: false,
+  isInQuorum: false,
   isReady: false,
   isRunning: false,
 };
@@ -92,11 +101,13 @@ export const UNFIT: Fitness = {
 /** A null `maxLagBytes` allows any lag. */
 export function fitnessOf(local: LocalServer, maxLagBytes: number | null, neverRead: readonly string[]): Fitness {
   const [isPrimary, isLinked] = [acceptsWrites(local), isLinkedReplica(local, maxLagBytes)];
+  const isSynchronous = local.view.isLinked && local.server.isSynchronous === true;
   return {
     isPrimary,
     isReadableMaster: isMaster(local),
     isReplica: isLinked && !neverRead.includes(local.server.server),
-    isSynchronous: local.view.isLinked && local.server.isSynchronous === true,
+    isSynchronous,
+    isInQuorum: isSynchronous,
     isReady: isPrimary || isLinked,
     isRunning: isRunning(local),
   };

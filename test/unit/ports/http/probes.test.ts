@@ -268,6 +268,20 @@ describe('a port for the health checks of Patroni', () => {
     });
   }
 
+  it('passes /sync on only as many quorum standbys as a commit waits for', async () => {
+    const { servers, ...snapshot } = asReplica({ server: { isSynchronous: true } });
+    for (const [required, isLinked, statuses] of [
+      [1, true, [503, 200, 200]],
+      [1, false, [200, 503, 200]],
+      [2, true, [200, 503, 200]],
+    ] as const) {
+      const first = sampleServer({ server: serverId('10.0.0.4:6379'), isSynchronous: true, isLinked });
+      const acknowledgements = { required, guaranteed: required };
+      bed.supervisor.snapshots = [{ ...snapshot, acknowledgements, servers: [...servers, first] }];
+      expect(await Promise.all(['/sync', '/async', '/quorum'].map((path) => statusOf(path)))).to.deep.equal(statuses);
+    }
+  });
+
   it('reads parameters as Patroni does, and serves nothing else', async () => {
     bed.supervisor.snapshots = [asReplica({ server: { lagBytes: 2_050_000 } })];
     for (const [path, status] of Object.entries({
