@@ -10,7 +10,7 @@ import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-addres
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
 import { MEMBERS_FILE_KEY, membersFileOf, withMembersFile } from './file/members-file.js';
 import { withRotations } from './file/password-file.js';
-import { mappingAt, pathText, type Mapping } from './file/path.js';
+import { mappingAt, pathText, valueAt, type Mapping } from './file/path.js';
 import { configSchema } from './file/schema.js';
 import { resolveConfig, type ExternalValues } from './resolve.js';
 import { readReferencedFiles, type ReferencedFile } from './file/referenced-files.js';
@@ -61,7 +61,7 @@ export function loadHostFile(text: string, file: string, context: HostContext): 
   const certificate = certificateFindings(data, referenced.texts, context.nowUnixMs?.() ?? Date.now());
   const issues = [
     ...(parsed.success ? [] : parsed.error.issues.flatMap((found) => fromSchema(found, source))),
-    ...crossIssues(data),
+    ...crossIssues(data, { isGrowing: valueAt(data, ['monitor', 'admission']) !== undefined }),
     ...referenced.issues,
     ...certificate.issues,
   ];

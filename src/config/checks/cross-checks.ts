@@ -12,8 +12,11 @@ import { receiverIssues } from './receiver-checks.js';
 import { autoRestartIssues, dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 import { hostNameIssues, monitorHostsIn } from './host-name-checks.js';
 
-/** Works on the raw data and skips invalid values, so that these issues are reported together with schema errors. */
-export function crossIssues(data: unknown): Issue[] {
+/**
+ * Works on the raw data and skips invalid values, so that these issues are reported together with schema errors.
+ * `isGrowing`: the lists of servers are those that `ts join` extends, so they may not be complete yet.
+ */
+export function crossIssues(data: unknown, { isGrowing = false } = {}): Issue[] {
   const peers = endpointValues(data, ['monitor', 'peers'], respPortIn(data));
   const monitors = [...selfValue(data), ...peers];
   const voters = new Set(monitors.map(({ identity }) => identity)).size;
@@ -39,6 +42,7 @@ export function crossIssues(data: unknown): Issue[] {
     ...serversAtMonitors(servers, monitors),
     ...virtualAddressIssues(data, paths),
     ...groups.flatMap(({ path }) => groupIssues(data, path, voters, hosts)),
+    ...paths.flatMap((path) => replicaIssues(data, path, isGrowing)),
     ...dependencyIssues(data, paths),
     ...autoRestartIssues(data, paths),
   ];
@@ -159,7 +163,6 @@ function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly
   return [
     ...issues,
     ...hostNameIssues(data, group, hosts),
-    ...replicaIssues(data, group),
     ...restrictionIssues(data, group),
     ...powerFenceIssues(data, group),
     ...foreignKeys(data, group),
@@ -171,13 +174,13 @@ function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly
 }
 
 /** Keys that require more replicas than exist. */
-function replicaIssues(data: unknown, group: Path): Issue[] {
+function replicaIssues(data: unknown, group: Path, isGrowing: boolean): Issue[] {
   const replicas = entries(data, [...group, 'servers']).length - 1;
   const problem = 'is larger than the number of replicas, so the master would refuse all writes';
   return [['min_healthy_replicas'], ['postgres', 'acknowledgements']].flatMap((key) => {
     const [path, wanted] = [[...group, ...key], valueAt(data, [...group, ...key])];
     // A group that begins with a primary alone waits for no standby, except for those that it had before.
-    const isFounding = key.includes('acknowledgements') && replicas === 0 && wanted === 1;
+    const isFounding = key.includes('acknowledgements') && (replicas === 0 || isGrowing);
     return typeof wanted === 'number' && replicas >= 0 && wanted > replicas && !isFounding
       ? [{ path, problem, hint: `0 to ${replicas}` }]
       : [];

@@ -121,7 +121,7 @@ describe('a primary with two synchronous standbys, as repmgr leaves them', funct
   });
 
   for (const [value, problem] of [
-    ['ANY 2 (db2, db3)', 'waits for 2 standbys'],
+    ['ANY 3 (db2, db3)', 'names too few standbys that are connected'],
     ['barman', 'names no standby that is connected'],
   ] as const) {
     it(`is refused with synchronous_standby_names = '${value}'`, async () => {

@@ -43,12 +43,14 @@ const QUERY = `select json_build_object('is_standby', pg_is_in_recovery(),
 /** Throws AppError E_SETUP for a server that has another supervisor, or is a node of Citus. */
 export async function surveyOf(local: Local, session: Session): Promise<Survey> {
   const survey = await session.json(QUERY, schema);
-  const [supervisor] = [...runningSupervisors(local.owner), ...survey.supervisors];
+  const [supervisor] = [...runningSupervisors(local.owner), ...survey.supervisors].filter(
+    (each) => local.isLeavingPatroni !== true || !/^patroni/i.test(each),
+  );
   if (supervisor !== undefined) {
     throw refusal(
       `${local.title} is supervised by ${supervisor}, and two supervisors could each promote a server`,
       /^patroni/i.test(supervisor)
-        ? 'Run patronictl pause --wait, so that PostgreSQL keeps running. Then run systemctl disable --now patroni on every host, and repeat the command.'
+        ? "To take over from it, run ts setup --from with its file on the leader's host, and then ts join on the others: docs/start/coming-from-patroni.md"
         : supervisor.startsWith('repmgr')
           ? 'Run systemctl disable --now repmgrd on every host, and repeat the command. Replication continues without it.'
           : 'Run PostgreSQL without it on every host, and repeat the command.',
@@ -111,28 +113,22 @@ export async function convertSyncNames(session: Session, { settings, receivers }
   const other = awaited.find(({ is_standby }) => !is_standby);
   if (place === 'command line')
     throw refuse('cannot be changed while the server runs', 'Move it to postgresql.conf, and restart the server.');
-  if (count > 1) {
-    throw refuse(
-      `waits for ${count} standbys, which a group cannot promise while its hosts join one at a time`,
-      `Lower the number to 1, reload the server, and repeat the command. Once the standbys have joined, run: ts config set postgres.acknowledgements ${count}`,
-    );
-  }
   if (other !== undefined) {
     throw refuse(
       `counts ${other.name}, which is not a standby that could join the group`,
       'List only standbys there, reload the server, and repeat the command.',
     );
   }
-  if (awaited.length === 0)
+  if (awaited.length < count)
     throw refuse(
-      'names no standby that is connected',
-      'Start one of them, or clear the setting and reload the server. Then repeat the command.',
+      awaited.length === 0 ? 'names no standby that is connected' : 'names too few standbys that are connected',
+      'Start them, or change the setting and reload the server. Then repeat the command.',
     );
   const listed = names.join(', ');
   return {
-    groupKeys: { 'postgres.acknowledgements': 1 },
+    groupKeys: { 'postgres.acknowledgements': count },
     checks: [
-      `Check: ${place}: synchronous_standby_names becomes postgres.acknowledgements: 1. Commits wait for one of ${listed} until a standby has joined, and then for any one that has joined, without priorities. To exclude one, use postgres.never_synchronous.`,
+      `Check: ${place}: synchronous_standby_names becomes postgres.acknowledgements: ${count}. Commits wait for ${count} of ${listed} until as many standbys have joined, and then for any ${count} of those that have joined, without priorities. To exclude one, use postgres.never_synchronous.`,
     ],
   };
 }

@@ -16,6 +16,8 @@ export interface Local extends Installation {
   readonly workDir: string;
   /** Whether quorate.yaml lists it already. */
   readonly isListed: boolean;
+  /** Whether its Patroni is being replaced, and so does not count as another supervisor. */
+  readonly isLeavingPatroni?: boolean;
 }
 
 const TIMEOUT_MS = 60_000;

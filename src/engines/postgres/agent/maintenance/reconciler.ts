@@ -21,7 +21,7 @@ import { advanceUnusedCopies, configureSynchronization, noteMastersSlots } from 
 import { readinessOf, type Readiness } from './readiness.js';
 import { repairReplication, type Following } from './replication.js';
 import { reconcileSlots } from './slots.js';
-import { noteWaiting, syncCandidates, syncNamesNow } from './standbys.js';
+import { inheritedNames, noteWaiting, syncCandidates, syncNamesNow } from './standbys.js';
 import type { Watchdog } from './watchdog.js';
 
 export interface ReconcilerOptions extends AgentContext {
@@ -259,7 +259,8 @@ export class Reconciler {
 
   async #reconcileSync(facts: Facts, change: Following['change']): Promise<void> {
     const { site, log, sessions, writes } = this.#options;
-    const isLongAlone = this.#isLongWithout(syncCandidates(this.#options), site.settings.acknowledgements);
+    const awaited = [...syncCandidates(this.#options), ...inheritedNames(this.#options, facts)];
+    const isLongAlone = this.#isLongWithout(awaited, site.settings.acknowledgements);
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));

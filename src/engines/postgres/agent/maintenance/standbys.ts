@@ -53,11 +53,21 @@ export function syncNamesOf(context: Pick<AgentContext, 'site' | 'group'>, facts
 
 /**
  * The operator's names in the present value. Standbys keep those until they have joined, so they count until enough
- * members can take their place, and no longer: a failover finds a commit only on members.
+ * members can take their place, and no longer: a failover finds a commit only on members. For the same reason, only as
+ * many remain as the members are short of, so that every commit waits for all members.
  */
-function inheritedNames(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): readonly string[] {
+export function inheritedNames(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): readonly string[] {
   const members = facts.is_standby ? syncCandidates(context) : streamingMembers(context, facts);
-  if (members.length >= context.site.settings.acknowledgements) return [];
+  const lacking = context.site.settings.acknowledgements - members.length;
+  if (lacking <= 0) return [];
+  const counted = facts.standbys.filter(({ name, sync_state }) => sync_state !== 'async' && !isMemberName(name));
+  // A member that does not stream under its own name yet may be one of those.
+  const haveMoved = members.length > 0 && members.length === syncCandidates(context).length;
+  if (haveMoved && counted.length >= lacking)
+    return counted
+      .map(({ name }) => name)
+      .toSorted()
+      .slice(0, lacking);
   return parseSyncNames(facts.sync_names).names.filter((name) => name !== NO_STANDBY && !isMemberName(name));
 }
 

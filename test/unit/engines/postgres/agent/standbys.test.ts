@@ -45,6 +45,14 @@ describe('synchronous_standby_names', () => {
     it(what, () => expect(namesWith(keys, facts, { isLongAlone })).to.equal(names));
   }
 
+  it("keeps only as many of the operator's names as the members are short of, once those stream", () => {
+    const counted = (...names: readonly string[]) => names.map((name) => standbyOf(name, { sync_state: 'quorum' }));
+    const values = [counted('db6', 'db7', 'db8'), counted(P(2), 'db8', 'db7')].map((standbys) =>
+      namesWith({ acknowledgements: 2 }, { sync_names: '2 (db6, db7, db8)', standbys }, {}, { servers: [P(1), P(2)] }),
+    );
+    expect(values).to.deep.equal(['ANY 2 ("db6", "db7", "db8", "10.0.0.2:5432")', 'ANY 2 ("db7", "10.0.0.2:5432")']);
+  });
+
   it('is set again on a master that has waited before, unless it may continue alone', () => {
     const history = { isLongAlone: true, hasWaited: true };
     expect([WAIT, CONTINUE].map((keys) => namesWith(keys, {}, history))).to.deep.equal([NAMES, '']);
