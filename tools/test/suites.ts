@@ -195,12 +195,12 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'install',
-    summary: 'units, upgrades, the migration from Sentinel and the removal on stock hosts',
+    summary: 'units, upgrades, the migrations from Sentinel and Patroni, and the removal on stock hosts',
     stage: 'all',
     ...WITH_HOSTS,
     work: long(
       'online',
-      'test/install/{check-sandbox.long,closed.long,guard.long,install.long,life-cycle.test,migrate-from-sentinel.long,setup-undone.long,two-masters.long}.ts',
+      'test/install/{check-sandbox.long,closed.long,guard.long,install.long,life-cycle.test,migrate-from-{patroni,sentinel}.long,setup-undone.long,two-masters.long}.ts',
     ),
   },
   {

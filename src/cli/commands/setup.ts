@@ -23,7 +23,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     summary: 'create a cluster on this host, or on all listed hosts',
     example: 'setup --group telemetry',
     options: {
-      '--from <file>': 'take over from the running Sentinel that has this sentinel.conf',
+      '--from <file>': 'take over from the running Sentinel or Patroni that has this configuration file',
       '--group <name>': 'the name of the group, by which clients find its master (default: main)',
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
       '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
@@ -58,7 +58,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
     summary: 'add this host to a cluster',
     example: 'join 10.0.0.5',
     options: {
-      '--from <file>': "while the cluster replaces Sentinel: this host's sentinel.conf (default: as on the first host)",
+      '--from <file>': "in a takeover: this host's sentinel.conf (default: as on the first host), or Patroni's file",
       '--token-file <file>': 'read the token from this file (default: QUORATE_TOKEN, or else the terminal)',
       '--arbiter': 'only vote, without a server',
       '--replace-data': "replace a server's data that is not the cluster's, after making a copy",

@@ -23,6 +23,8 @@ export interface EngineSetup {
 export interface ServerSearch {
   /** Only the servers with these configuration files. Empty: all. */
   readonly configFiles: readonly string[];
+  /** Only the server of the supervisor that has this file, which Quorate is to replace. */
+  readonly supervisorFile?: string | undefined;
   /** The groups of this engine that an interrupted command has written to quorate.yaml, with their local ports. */
   readonly known: readonly { readonly group: GroupEntry; readonly port: number }[];
 }
@@ -36,9 +38,20 @@ export interface FoundServer {
   readonly keys: Readonly<Record<string, unknown>>;
   /** Present if the monitors must connect with TLS. */
   readonly tls?: FoundTls;
+  /** Present until the supervisor that Quorate replaces has been retired. */
+  readonly predecessor?: Predecessor;
   /** Keeps the data. `password` is the one that the monitors must use; null if they need none. */
   planMaster(request: MasterRequest): Promise<MasterPreparation>;
   planReplica(request: ReplicaRequest): Promise<Preparation>;
+}
+
+export interface Predecessor {
+  /** The values for `monitor` in this host's file, with which the monitor serves the predecessor's clients. */
+  monitorKeys(group: string): Readonly<Record<string, unknown>>;
+  /** The dotted keys of the group's lists, such as `never_promote`, in which this server belongs. */
+  readonly restrictions: readonly string[];
+  /** For when the monitor finds the server ready. */
+  readonly retirement: readonly { readonly text: string; readonly apply: () => Promise<unknown> }[];
 }
 
 export interface MasterPreparation extends Preparation {

@@ -44,6 +44,8 @@ export interface HostOptions extends ChangeOptions {
   readonly timeout: string | undefined;
   readonly yes: boolean | undefined;
   readonly allowPasswordless: boolean | undefined;
+  /** Stands for a `--from` that names Patroni's file. */
+  readonly supervisorFile?: string;
   /** Only `ts setup` has it. */
   readonly withoutWatchdog?: boolean | undefined;
 }
@@ -219,7 +221,11 @@ export class Host {
         const port = localPortOf(group, this.own?.config.address ?? '');
         return port === null ? [] : { group, port };
       });
-      const found = await (await setupOf(engine))?.find({ configFiles, known });
+      const found = await (await setupOf(engine))?.find({
+        configFiles,
+        supervisorFile: this.#options.supervisorFile,
+        known,
+      });
       return found?.map((server) => ({ ...server, engine })) ?? [];
     });
     return (await Promise.all(searches)).flat();

@@ -61,6 +61,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const borrowed = new BorrowedFiles(host, 'local');
   for (const [index, { name, tls }] of config.groups.entries()) {
     text.setAll(['groups', index], servers.get(name)?.keys ?? {});
+    text.setAll(['monitor'], servers.get(name)?.predecessor?.monitorKeys(name) ?? {});
     const files = tls === null ? {} : clientCertificate(name, certificates.get(index), servers.get(name));
     text.setAll(['groups', index, 'tls'], borrowed.placeAll(files));
   }

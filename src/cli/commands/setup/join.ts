@@ -11,11 +11,13 @@ import { planJoin, type JoinOptions } from './join-plan.js';
 import { addMembers, awaitMember, completeMember, memberFile, type Run } from './member.js';
 import { addressTowards } from './network.js';
 import { lookAt } from './other-hosts.js';
+import { withPatroni } from './patroni.js';
 import { Progress } from './progress.js';
 import { continueTakeover, joinTakeover, resumed, sentinelAddress } from './takeover.js';
 import { askForToken } from './token.js';
 
-export async function join(io: Io, options: JoinOptions, address: string): Promise<number> {
+export async function join(io: Io, given: JoinOptions, address: string): Promise<number> {
+  const options = withPatroni(given);
   const monitor = parseMonitorAddress(address);
   const host = new Host(io, options, 'join');
   const run = { io, host, progress: new Progress(io, options) };

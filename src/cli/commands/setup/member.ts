@@ -16,6 +16,7 @@ import { withMonitor } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { localPortOf, type Host } from './host.js';
 import { localMonitorOf } from './invite.js';
+import { planRetirement, retirePatroni } from './patroni.js';
 import type { Progress } from './progress.js';
 
 /** One run of `ts setup` or `ts join`. */
@@ -51,9 +52,10 @@ export async function completeMember(run: Run, file: HostFile, later: readonly s
   const lacking = groups
     .filter((group) => !isWatched(group) && !group.monitors.some((each) => each.monitor === monitor))
     .map(({ group }) => group);
+  const remaining = (await planRetirement(run, file)).map(({ text }) => text);
   const plan: Preparation = {
     steps: [],
-    later: [...lacking.map((group) => `add this host to ${group}`), ...later],
+    later: [...lacking.map((group) => `add this host to ${group}`), ...remaining, ...later],
     checks: await host.unusedServers(),
   };
   if (!(await progress.apply(`${address} is a host of the cluster. This will:`, plan, file))) return false;
@@ -93,6 +95,7 @@ export async function awaitMember({ io, progress }: Run, file: HostFile) {
   const led = groups.filter(({ name }) => all.some((each) => each.group === name && !isWatched(each)));
   for (const group of led.filter((each) => localPortOf(each, address) !== null))
     await progress.awaitServer(localMonitorOf(file), { group: group.name, address });
+  await retirePatroni({ io, progress }, file);
   const { hosts } = await ask(fetchMembers);
   const ts = io.programName ?? 'ts';
   const summary = hosts.length === 1 ? ALONE : `${address} has joined. ${adviceFor(hosts.length, ts)}`;

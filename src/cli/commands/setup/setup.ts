@@ -28,6 +28,7 @@ import { joinWith } from './join.js';
 import { awaitRole, hostsToInvite, lookAtOthers, readList, type HostList, type ListOptions } from './listed-hosts.js';
 import { awaitMember, completeMember, memberFile, type Run } from './member.js';
 import { chooseAddress, requireFree } from './network.js';
+import { withPatroni } from './patroni.js';
 import { Progress } from './progress.js';
 import { resumed, takeOver } from './takeover.js';
 
@@ -37,7 +38,8 @@ type SetupOptions = HostOptions &
   Readonly<Record<'engine' | 'virtualAddress' | 'from', string | undefined>> &
   Readonly<Record<'withoutServer' | 'replaceData', boolean | undefined>>;
 
-export async function setUp(io: Io, options: SetupOptions, hosts: readonly string[]): Promise<number> {
+export async function setUp(io: Io, given: SetupOptions, hosts: readonly string[]): Promise<number> {
+  const options = hosts.length === 0 ? withPatroni(given) : given;
   const terms = readTerms(options, 2);
   const host = new Host(io, options, 'setup');
   const run = { io, host, progress: new Progress(io, options) };
@@ -169,6 +171,7 @@ async function planFile(host: Host, { authority, address, groups, borrowed, data
     const auth = passwordFile === null ? {} : { auth: { password_file: passwordFile } };
     const servers = [serverText(address, server.port, server.engine)];
     text
+      .setAll(['monitor'], server.predecessor?.monitorKeys(name) ?? {})
       .set(['groups', index], { name, engine: server.engine, servers, ...auth })
       .setAll(['groups', index], server.keys);
     if (server.tls === undefined) continue;

@@ -21,6 +21,7 @@ import {
   type EngineSetup,
   type FoundServer,
   type GroupEntry,
+  type MasterRequest,
   type Preparation,
   type ReplicaRequest,
 } from '../../contract/setup.js';
@@ -39,6 +40,10 @@ import { invitationSteps, isOnNetwork, planPrimary, planStandby } from './in-pla
 import { runningInstallations, type Installation } from './installations.js';
 import { control, withSession, type Local } from './local.js';
 import { hbaFileOf, namedFiles, namedFileSchema } from './named-files.js';
+import { isHeld } from './patroni-hold.js';
+import { hasDataDir, memberOf, type Member } from './patroni-member.js';
+import { readPatroniFile, type PatroniFile } from './patroni-file.js';
+import { BY_HAND, planFollower, planLeader, predecessorOf } from './patroni-takeover.js';
 
 const descriptionSchema = z.object({
   version: z.string(),
@@ -55,14 +60,19 @@ const descriptionSchema = z.object({
 type Description = z.output<typeof descriptionSchema>;
 
 export const postgresSetup: EngineSetup = {
-  async find({ configFiles, known }) {
+  async find({ configFiles, supervisorFile, known }) {
+    const named = supervisorFile === undefined ? null : readPatroniFile(supervisorFile);
     const written = known.flatMap(({ group, port }) => installationIn(group, port) ?? []);
     const running = runningInstallations().filter(
       ({ configFile, dataDir }) =>
         (configFiles.length === 0 || configFiles.includes(configFile)) &&
+        (named === null || hasDataDir(named, dataDir)) &&
         !written.some((each) => each.dataDir === dataDir),
     );
-    return [...written.map((each) => foundServer(each, true)), ...running.map((each) => foundServer(each, false))];
+    return [
+      ...written.map((each) => foundServer(each, true, named)),
+      ...running.map((each) => foundServer(each, false, named)),
+    ];
   },
 
   describe(group): Description | null {
@@ -114,7 +124,8 @@ function versionOf({ dataDir }: Installation): string {
 
 const NO_CHANGE = { steps: [], later: [] };
 
-function foundServer(installation: Installation, isListed: boolean): FoundServer {
+/** `named` is the file of `--from`. */
+function foundServer(installation: Installation, isListed: boolean, named: PatroniFile | null): FoundServer {
   const { dataDir, binDir, configFile, unit, port } = installation;
   const title = `PostgreSQL on port ${port}`;
   const local = {
@@ -126,21 +137,29 @@ function foundServer(installation: Installation, isListed: boolean): FoundServer
   };
   // A repeated command leaves the server to its agent, which starts even a master as a standby.
   const isManaged = isListed && isAdopted(local);
+  const member = memberOf(local);
+  const leaving = member !== null && (member.file.path === named?.path || isHeld(member)) ? member : null;
+  const planFirst = (request: MasterRequest) => {
+    if (leaving?.unit.isActive === true) return planLeader(leaving, request);
+    if (named === null) return planPrimary(local, request);
+    throw refusal(`no systemd unit runs Patroni with ${named.path}`, `Name the file of a running unit. ${BY_HAND}`);
+  };
   return {
     title,
     port,
+    ...(leaving !== null && { predecessor: predecessorOf(leaving) }),
     keys: {
       'postgres.data_dir': dataDir,
       'postgres.bin_dir': binDir,
       'postgres.config_file': dirname(configFile) === dataDir ? undefined : configFile,
-      'postgres.start': unit === null ? undefined : ['systemctl', 'start', unit],
+      'postgres.start': unit === null || leaving !== null ? undefined : ['systemctl', 'start', unit],
       'postgres.allow_restart': true,
     },
     planMaster: async (request) => ({
       password: request.newPassword,
-      ...(isManaged ? NO_CHANGE : await planPrimary(local, request)),
+      ...(isManaged ? NO_CHANGE : await planFirst(request)),
     }),
-    planReplica: async (request) => (isManaged ? NO_CHANGE : planReplica(local, request)),
+    planReplica: async (request) => (isManaged ? NO_CHANGE : planReplica(local, request, leaving)),
   };
 }
 
@@ -148,7 +167,7 @@ function foundServer(installation: Installation, isListed: boolean): FoundServer
 const OWN_OBJECTS = `select (select count(*) from pg_database where oid >= 16384)
   + (select count(*) from pg_roles where oid >= 16384) + (select count(*) from pg_class where oid >= 16384)`;
 
-async function planReplica(local: Local, request: ReplicaRequest): Promise<Preparation> {
+async function planReplica(local: Local, request: ReplicaRequest, leaving: Member | null): Promise<Preparation> {
   const master = descriptionSchema.safeParse(request.description).data;
   const later = [cloneText(local)];
   if (!existsSync(local.dataDir)) return { steps: stepsAs(local.owner, () => [emptyDirectoryStep(local)]), later };
@@ -171,6 +190,7 @@ async function planReplica(local: Local, request: ReplicaRequest): Promise<Prepa
     );
   }
   if (master.systemId !== systemIdOf(local)) return planClone(local, request, master);
+  if (leaving !== null && isHeld(leaving) && isRunning(local)) return planFollower(leaving, request);
   // A stopped server is found only by a repeated command, which has passed the checks before.
   return isRunning(local)
     ? planStandby(local, request)

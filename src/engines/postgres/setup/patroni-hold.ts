@@ -1,0 +1,147 @@
+// Keeps Patroni from promoting a server while its hosts move to Quorate, and then retires it on each of them. A pause
+// alone would not do: anyone can resume the cluster, and the standbys would then elect a second primary.
+
+import { isDeepStrictEqual } from 'node:util';
+import { directorySteps, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { pollUntil, systemTimers } from '../../../platform/timers.js';
+import type { Predecessor } from '../../contract/setup.js';
+import { SLOT_PREFIX } from '../host/site.js';
+import { runProgram } from './installations.js';
+import { withSession } from './local.js';
+import {
+  listMembers,
+  patronictl,
+  readDynamic,
+  unitsNamed,
+  type Dynamic,
+  type Member,
+  type Unit,
+} from './patroni-member.js';
+import { isOn } from './patroni-file.js';
+
+/** The key of the dynamic configuration that keeps the operator's values, for the way back. */
+const FORMER = 'before_quorate';
+const DEFAULTS = { ttl: 30, maximum_lag_on_failover: 1_048_576 };
+
+/**
+ * A paused Patroni leaves its leader key behind when it exits. While the key lasts, the standbys follow that server and
+ * hold no election. Patroni derives its TCP keepalive interval from `ttl`, and the kernel refuses a much longer one.
+ */
+const LASTING_KEY = { ttl: 86_400 };
+
+/** Every standby exceeds this lag, so none is a candidate even after the key has expired. */
+const NO_CANDIDATE = { maximum_lag_on_failover: Number.MIN_SAFE_INTEGER };
+
+/** Whether a takeover of the member's cluster has begun. */
+export function isHeld(member: Member): boolean {
+  return FORMER in readDynamic(member);
+}
+
+/** For the leader. */
+export function holdStep(member: Member): Step {
+  const found = readDynamic(member);
+  const before = Object.fromEntries([FORMER, ...Object.keys(DEFAULTS)].map((key) => [key, found[key] ?? null]));
+  const own = Object.entries(DEFAULTS).map(([key, value]) => [key, found[key] ?? value] as const);
+  const apply = async (): Promise<void> => {
+    await configure(member, { pause: true, ...LASTING_KEY, [FORMER]: found[FORMER] ?? Object.fromEntries(own) });
+    // Patroni renews the key with the new `ttl` in its next cycle. Having saved a further change proves that it has run.
+    await configure(member, NO_CANDIDATE);
+    const leader = (await listMembers(member)).find(({ Role }) => Role === 'Leader');
+    if (leader?.Member !== member.file.values.name) throw new Error('this host is no longer the leader');
+  };
+  const text = 'pause Patroni, and change its ttl and maximum_lag_on_failover, so that it promotes no standby';
+  const undo = async (): Promise<void> => {
+    // A leader that resumed with the long `ttl` could not arm its watchdog device.
+    await configure(member, before);
+    await edit(member, { pause: found['pause'] ?? null });
+  };
+  return { text, apply, undo };
+}
+
+/** For a standby, if somebody has resumed the cluster. */
+export function pauseSteps(member: Member): readonly Step[] {
+  const step = { text: 'pause Patroni again', apply: () => pause(member), undo: () => edit(member, { pause: null }) };
+  return isRunningUnpaused(member) ? [step] : [];
+}
+
+function isRunningUnpaused(member: Member): boolean {
+  return member.unit.isActive && !isOn(readDynamic(member)['pause']);
+}
+
+async function pause(member: Member): Promise<void> {
+  if (isRunningUnpaused(member)) await configure(member, { pause: true });
+}
+
+/** Resolves when this member has applied the values. */
+async function configure(member: Member, values: Dynamic): Promise<void> {
+  await edit(member, values);
+  const isApplied = (): boolean => {
+    const found = readDynamic(member);
+    return Object.entries(values).every(([key, value]) => isDeepStrictEqual(found[key] ?? null, value));
+  };
+  const timeoutMs = 1000 * (30 + Number(readDynamic(member)['loop_wait'] ?? 10));
+  await pollUntil(systemTimers, isApplied, { timeoutMs, everyMs: 50 });
+  if (!isApplied()) throw new Error(`${member.unit.name} has not applied the change`);
+}
+
+/** Null removes a key. */
+function edit(member: Member, values: Dynamic): Promise<string> {
+  const options = Object.entries(values).map(([key, value]) => `--set=${key}=${JSON.stringify(value)}`);
+  return patronictl(member, 'edit-config', '--force', '--quiet', ...options);
+}
+
+/** Must match bin/quorate-postgres-halt. A purge of the package removes these files. */
+const GUARD_NAME = '50-replaced-by-quorate.conf';
+
+const GUARD = `# Written by ts setup or ts join. This unit cannot start while Quorate is enabled.
+[Unit]
+AssertPathExists=!/etc/systemd/system/multi-user.target.wants/quorated.service
+`;
+
+/**
+ * Whenever the host boots, exactly one supervisor starts. A mask would not work for a unit file in /etc, and would make
+ * systemd forget the `KillMode` that spares PostgreSQL.
+ */
+export function guardSteps({ name }: Unit): readonly Step[] {
+  const directory = `/etc/systemd/system/${name}.d`;
+  const written = writeSteps({ path: `${directory}/${GUARD_NAME}`, text: GUARD, mode: 0o644 });
+  // No step reloads the units, because enabling the monitor does.
+  return [...directorySteps(directory, 0o755), ...written];
+}
+
+export function vipManagers(): readonly Unit[] {
+  return unitsNamed('vip-manager*.service').filter(({ isActive }) => isActive);
+}
+
+export function retirementOf(member: Member): Predecessor['retirement'] {
+  const { name } = member.unit;
+  const ofPatroni = async (): Promise<void> => {
+    // Unless it is paused, Patroni stops PostgreSQL when it exits.
+    await pause(member);
+    await runProgram(['systemctl', 'stop', name]);
+    if (ownsAllSlots(readDynamic(member))) await withSession(member.local, (session) => session.query(DROP_COPIES));
+    await runProgram(['systemctl', 'disable', name]);
+  };
+  const text = `stop and disable ${name} once the monitor can answer its health checks; PostgreSQL keeps running`;
+  return [...vipManagers().map(vipManagerRetirement), { text, apply: ofPatroni }];
+}
+
+/** An orderly exit would remove the address before the monitor has taken it over. */
+function vipManagerRetirement({ name }: Unit): Predecessor['retirement'][number] {
+  const apply = async (): Promise<void> => {
+    await runProgram(['systemctl', 'kill', '--signal=SIGKILL', name]);
+    await runProgram(['systemctl', 'disable', '--now', name]);
+    await runProgram(['systemctl', 'reset-failed', name]).catch(() => undefined);
+  };
+  return { text: `stop and disable ${name}, whose address the monitors take over`, apply };
+}
+
+/** Patroni then drops every slot that it has not made itself. */
+export function ownsAllSlots({ postgresql, ignore_slots: ignored }: Dynamic): boolean {
+  const { use_slots: usesSlots = true } = { ...(typeof postgresql === 'object' ? postgresql : {}) } as Dynamic;
+  return isOn(usesSlots) && [ignored ?? []].flat().length === 0;
+}
+
+/** Nothing would advance Patroni's copies on a standby any more. The agent makes its own of the physical slots. */
+const DROP_COPIES = `select pg_drop_replication_slot(slot_name) from pg_replication_slots s where pg_is_in_recovery()
+  and not active and not starts_with(slot_name, '${SLOT_PREFIX}') and not to_jsonb(s) @> '{"synced": true}'`;

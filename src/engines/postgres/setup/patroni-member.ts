@@ -1,0 +1,95 @@
+// Finds the Patroni member that supervises a server of this host, and reads and changes its cluster with patronictl.
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import * as z from 'zod/mini';
+import { errorMessage } from '../../../platform/errors.js';
+import { parseJson } from '../../../platform/json.js';
+import { asUser } from '../../../platform/users.js';
+import { refusal } from '../../contract/setup.js';
+import { readOrEmpty } from '../host/data-directory.js';
+import { runProgram } from './installations.js';
+import type { Local } from './local.js';
+import { isPatroniFile, readPatroniFile, type PatroniFile } from './patroni-file.js';
+
+/** A systemd unit that runs, or would start at boot. */
+export interface Unit {
+  readonly name: string;
+  readonly isActive: boolean;
+  readonly command: readonly string[];
+  readonly killMode: string;
+  /** Its environment files, and then the unit file. */
+  readonly files: readonly string[];
+}
+
+export interface Member {
+  readonly local: Local;
+  readonly file: PatroniFile;
+  readonly unit: Unit;
+}
+
+export function unitsNamed(pattern: string): readonly Unit[] {
+  const names = 'Id,ActiveState,UnitFileState,ExecStart,KillMode,EnvironmentFiles,FragmentPath';
+  const { stdout } = spawnSync('systemctl', ['show', `--property=${names}`, pattern], { encoding: 'utf8' });
+  return (stdout?.split('\n\n') ?? []).flatMap((text) => {
+    const valueOf = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(text)?.[1] ?? '';
+    const isActive = /^(?:active|activating|reloading)$/.test(valueOf('ActiveState'));
+    const command = /argv\[\]=(.*?) ;/.exec(valueOf('ExecStart'))?.[1]?.split(' ') ?? [];
+    const files = [...(text.match(/(?<=^EnvironmentFiles=)\S+/gm) ?? []), valueOf('FragmentPath')];
+    const unit = { name: valueOf('Id'), isActive, command, killMode: valueOf('KillMode'), files };
+    return isActive || valueOf('UnitFileState') === 'enabled' ? unit : [];
+  });
+}
+
+export function hasDataDir({ values }: PatroniFile, dataDir: string): boolean {
+  return existsSync(values.postgresql.data_dir) && realpathSync(values.postgresql.data_dir) === dataDir;
+}
+
+/** Null if no unit runs Patroni for this server. */
+export function memberOf(local: Local): Member | null {
+  const members = unitsNamed('*patroni*.service').flatMap((unit) => {
+    try {
+      const path = unit.command.at(-1) ?? '';
+      const file = isPatroniFile(path) ? readPatroniFile(path) : null;
+      return file !== null && hasDataDir(file, local.dataDir) ? { local, file, unit } : [];
+    } catch {
+      // The survey refuses a server whose Patroni is not known.
+      return [];
+    }
+  });
+  return members.find(({ unit }) => unit.isActive) ?? members[0] ?? null;
+}
+
+export function dynamicFileOf({ local }: Member): string {
+  return join(local.dataDir, 'patroni.dynamic.json');
+}
+
+export type Dynamic = Readonly<Record<string, unknown>>;
+
+/** The dynamic configuration. Patroni saves it at the end of the cycle in which it has applied it. */
+export function readDynamic(member: Member): Dynamic {
+  const text = asUser(member.local.owner, () => readOrEmpty(dynamicFileOf(member)));
+  return z.record(z.string(), z.unknown()).safeParse(parseJson(text)).data ?? {};
+}
+
+const listSchema = z.array(z.object({ Member: z.coerce.string(), Role: z.string(), State: z.string() }));
+
+/** Throws AppError E_SETUP. */
+export async function listMembers(member: Member): Promise<z.output<typeof listSchema>> {
+  try {
+    return listSchema.parse(parseJson(await patronictl(member, 'list', '--format=json')));
+  } catch (error) {
+    throw refusal(
+      `cannot list Patroni's members: ${errorMessage(error).split('\n').at(-1)}`,
+      `Repeat the command once this works: patronictl -c ${member.file.path} list`,
+    );
+  }
+}
+
+/** It knows the addresses and credentials of the configuration store, and is installed beside `patroni`. */
+export function patronictl({ local, file, unit }: Member, ...args: readonly string[]): Promise<string> {
+  const program = unit.command.find((word) => /^\/.*\/patroni$/.test(word));
+  const command = program === undefined ? 'patronictl' : join(dirname(program), 'patronictl');
+  return runProgram([command, '--config-file', file.path, ...args], local.owner);
+}
