@@ -29,7 +29,7 @@ import { managedByHelm, POD_SECRET_HINT } from '../texts/pod-text.js';
 import { PeerChannel } from '../net/peers/channel.js';
 import { PeerLinks, type PeerInfo } from '../net/peers/links.js';
 import { Machines } from '../net/peers/machines.js';
-import { openingKeysSchema, RemovalNotices } from '../net/peers/removal-notices.js';
+import { noticeKeysSchema, RemovalNotices } from '../net/peers/removal-notices.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
 import { joinAddress, splitAddress } from '../platform/endpoint/host-port.js';
 import type { Cancel } from '../platform/timers.js';
@@ -110,7 +110,7 @@ export class Daemon {
   readonly #channel: PeerChannel;
   readonly #relayOf;
   readonly #notices: RemovalNotices;
-  readonly #openingKeys;
+  readonly #noticeKeys;
   readonly #root: RootRequests;
   readonly #rotation: Rotation;
   readonly #joining: Joining;
@@ -178,8 +178,8 @@ export class Daemon {
     this.#operations = this.#createOperations();
     this.#machines = this.#createMachines();
     this.#notices = this.#createRemovalNotices();
-    this.#openingKeys = this.#channel.reports('opening-keys', openingKeysSchema);
-    this.#openingKeys.listen((_host, keys) => this.#notices.noteKeys(keys));
+    this.#noticeKeys = this.#channel.reports('notice-keys', noticeKeysSchema);
+    this.#noticeKeys.listen((_host, keys) => this.#notices.noteKeys(keys));
     this.links = this.#createLinks();
     this.#hasLinks = true;
     this.#wanted = createWantedPeers({ links: this.links });
@@ -305,7 +305,7 @@ export class Daemon {
 
   #onSecrets(): void {
     this.#notices.noteSecrets(this.#options.credentials.secrets());
-    this.#openingKeys.publish([...this.#notices.keys]);
+    this.#noticeKeys.publish([...this.#notices.keys]);
     this.links.renew();
   }
 
@@ -602,13 +602,14 @@ export class Daemon {
   }
 
   #createLinks(): PeerLinks {
-    const { credentials, log, random, runId, tcp, timers, version } = this.#options;
+    const { credentials, log, random, runId, startTls, tcp, timers, version } = this.#options;
     const { kubernetes, monitor, name, peers } = this.config();
     const voters = [...this.#records.values()].flatMap(({ groupState }) => groupState?.voters ?? []);
     return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       protocols: () => ({ ...LEVELS, level: this.#cluster.level() }),
-      ...credentials,
+      secrets: credentials.secrets,
+      startTls,
       expected: [...peers, ...voters].filter((peer) => peer !== monitor),
       machines: this.#machines,
       notices: this.#notices,

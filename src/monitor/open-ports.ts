@@ -77,7 +77,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     port: config.respPort,
     password: credentials.password,
     readOnlyUsers: config.readOnlyUsers,
-    acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
+    acceptPeer: (socket, args) => daemon.links.accept(socket, args),
   });
   let http: HttpPorts = { servers: [], sources: [] };
   const stopLogging = logEvents({ supervisor: daemon.supervisor, log, timers });

@@ -2,6 +2,7 @@
 
 import { engineOf } from '../engines/registry.js';
 import { createChannels } from '../events/notifications/create-channels.js';
+import { startNodeTls } from '../net/tls/psk.js';
 import { hasInterface } from '../platform/endpoint/own-address.js';
 import { nodeTcp } from '../platform/endpoint/tcp.js';
 import { nodeFileSystem } from '../platform/files/file-system.js';
@@ -21,6 +22,7 @@ export function systemEnvironment(own: Pick<Environment, 'log' | 'lastLines' | '
     uptimeAfter,
     random: Math.random,
     tcp: nodeTcp,
+    startTls: startNodeTls,
     fs: nodeFileSystem,
     hasInterface,
     engineOf,

@@ -42,7 +42,11 @@ const strangeLength: Draw = (random) =>
   Buffer.from(`*${number(random)}\r\n$${number(random)}\r\n${'x'.repeat(random.roll(5000))}`);
 const link: Draw = (random) =>
   mutated(
-    encodeCommand(['QUORATE', 'LINK', 'HELLO', '{"protocol":2,"monitor":"10.0.0.9:26379","nonce":"00"}']),
+    encodeCommand([
+      'QUORATE',
+      'LINK',
+      `{"from":"10.0.0.9:26379","to":"127.0.0.5:26379","keyIds":["${'0'.repeat(64)}"]}`,
+    ]),
     random,
   );
 

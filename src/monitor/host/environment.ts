@@ -4,6 +4,7 @@ import type { MonitorConfig, ReceiverConfig } from '../../config/config.js';
 import type { EngineKind } from '../../engines/contract/engine-kind.js';
 import type { EngineName } from '../../engines/registry.js';
 import type { Channel } from '../../events/notifications/channels/channel.js';
+import type { StartTls } from '../../net/tls/psk.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
 import type { FileSystem } from '../../platform/files/file-system.js';
 import type { Log } from '../../platform/log.js';
@@ -21,6 +22,8 @@ export interface Environment {
   readonly random: () => number;
   /** Carries the links to the other monitors, and the connections of clients. */
   readonly tcp: Tcp;
+  /** Secures a link to another monitor. */
+  readonly startTls: StartTls;
   /** Writes the monitor's own files in the data directory. */
   readonly fs: FileSystem;
   /** Whether the host has this network interface, even if it is down. */

@@ -2,13 +2,11 @@
 
 import type { DecoderLimits } from '../resp-codec/request-decoder.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import type { FrameSeal } from './frame-seal.js';
 import { decodeBatch, encodeBatch, type GroupMessage, type TopicMessage } from './message-codec.js';
 import type { Wire } from './handshake/wire.js';
 
 export interface PeerLinkOptions {
   readonly wire: Wire;
-  readonly seal: FrameSeal;
   readonly timers: Timers;
   /** A link is dropped after this time without input. */
   readonly idleTimeoutMs: number;
@@ -44,7 +42,7 @@ const GRACE_MS = 50;
 
 const FRAME_LIMITS: DecoderLimits = {
   isAuthenticated: true,
-  maxArgs: 4,
+  maxArgs: 2,
   maxBulkBytes: MAX_FRAME_BYTES,
   maxRequestBytes: MAX_FRAME_BYTES + 1024,
 };
@@ -99,7 +97,7 @@ export class PeerLink {
     this.#waiting = [];
     this.#waitingLength = 0;
     for (const body of batchesOf(waiting)) {
-      this.#options.wire.send(this.#options.seal.seal(body));
+      this.#options.wire.send(['FRAME', body]);
       if (this.#options.wire.waitingBytes() > MAX_WAITING_BYTES) return this.#exceed(UNREAD);
     }
   }
@@ -110,8 +108,8 @@ export class PeerLink {
   }
 
   #receive(args: readonly Buffer[]): void {
-    const body = this.#options.seal.open(args);
-    if (body === null) return this.drop('frame authentication failed');
+    const [name, body] = args;
+    if (body === undefined || name?.toString() !== 'FRAME') return this.drop('the peer sent an unexpected command');
     const batch = decodeBatch(body);
     if (!batch.isValid) return this.drop(`the peer sent a malformed frame: ${batch.reason}`);
     for (const entry of batch.entries) {

@@ -8,11 +8,11 @@ import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import { mismatchText } from '../../texts/level-text.js';
 import { plainAddress } from '../client-limits/sender.js';
+import type { StartTls } from '../tls/psk.js';
 import { createConnections, type Established, type PeerConnections } from './handshake/connections.js';
-import { createConnector, type Connector, type ConnectorOptions } from './connector.js';
+import { connectToPeer, type ConnectorOptions } from './connector.js';
 import { Dialler } from './dialler.js';
 import { createAdmission, type Admission } from './handshake/admission.js';
-import { createFrameSeal } from './frame-seal.js';
 import { clusterLevel, commonProtocol, type Greeting, type Identity, type Protocols } from './handshake/greeting.js';
 import { PeerLink } from './link.js';
 import type { Machines } from './machines.js';
@@ -42,6 +42,7 @@ export interface PeerLinksOptions extends ConnectorOptions {
   readonly hints?: Partial<typeof REFUSAL_HINTS>;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
   readonly secrets: () => readonly string[];
+  readonly startTls: StartTls;
   readonly timers: Timers;
   readonly log: Pick<Log, 'warn'>;
   /** In [0, 1), for reconnect jitter. */
@@ -57,7 +58,7 @@ export interface PeerLinksOptions extends ConnectorOptions {
   readonly onLinked: (peer: MonitorId, info: PeerInfo) => void;
   /** Called as soon as the connection is lost; always after `onLinked` for the same link. */
   readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
-  /** An unknown monitor has sent a greeting with a valid secret. It gets no link. */
+  /** An unknown monitor has connected with a valid secret. It gets no link. */
   readonly onContacted?: (peer: MonitorId) => void;
   /** A process on the peer's host has refused a link, or was refused, for a reason that will last. */
   readonly onRefused?: (peer: MonitorId) => void;
@@ -71,7 +72,7 @@ const HANDSHAKE_TIMEOUT_MS = { min: 2000, max: 60_000 };
 const TOO_MANY_HANDSHAKES = 'too many pending link handshakes';
 /** Number of processes that are remembered for one identity. */
 const MAX_PROCESSES = 8;
-/** A handshake takes two round trips. Its timeout is at least this multiple of the connect time. */
+/** A handshake takes four round trips. Its timeout is at least this multiple of the connect time. */
 const TRIPS = 8;
 /** The refusals that starting a monitor or opening a port would not end. */
 const LASTING: readonly RefusalReason[] = [
@@ -97,21 +98,19 @@ export class PeerLinks {
   readonly #peers = new Map<MonitorId, Peer>();
   readonly #expectedHosts: ReadonlySet<string>;
   readonly #renewal: Renewal;
-  readonly #connector: Connector;
   #isClosed = false;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
     this.#limitedLog = new RateLimitedLog(options);
     this.#unknownPeersLog = new RateLimitedLog(options);
-    this.#connector = createConnector(options);
-    this.#renewal = createRenewal({ ...options, needsTls: (isEncrypted) => this.#connector.needsTls(isEncrypted) });
+    this.#renewal = createRenewal(options);
     this.#connections = createConnections({
       ...options,
       isKnownPeer: (monitor) => this.#peers.has(monitor),
       keysOfRemoved: (id) => (this.#peers.get(id)?.isFormer === true ? (options.notices?.keys ?? null) : null),
       refusalOf: (peer, address) => options.machines?.refusalOf({ ...peer, address: plainAddress(address) }) ?? null,
-      onGreeted: (socket) => this.#admission.confirm(socket),
+      onSecretNamed: (socket) => this.#admission.confirm(socket),
       onAgreed: (established) => this.#establish(established),
       onRefused: (refused) => this.#onRefused(refused),
     });
@@ -148,18 +147,18 @@ export class PeerLinks {
   contact(id: MonitorId): void {
     const [peer, address] = [this.#peers.get(id), readAddress(id)];
     if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
-    const socket = this.#connector.open(address).unref();
+    const socket = connectToPeer(this.#options, address).unref();
     const cancel = this.#options.timers.after(HANDSHAKE_TIMEOUT_MS.min, () => socket.destroy());
     socket.on('error', cancel).once('connect', () => {
       cancel();
       if (this.#isClosed) return void socket.destroy();
-      this.#connections.greet(id, this.#connector.secure(socket, peer.isPlain), peer.handshakeTimeoutMs);
+      this.#connections.greet(id, socket, peer.handshakeTimeoutMs);
     });
   }
 
-  /** Takes over a connection that started with `QUORATE LINK <greeting>`; `rest` holds the bytes after that. */
-  accept(socket: Socket, args: readonly string[], rest: Buffer): void {
-    this.#admission.accept({ socket, args, rest });
+  /** Takes over a connection that started with `QUORATE LINK <opening>`. */
+  accept(socket: Socket, args: readonly string[]): void {
+    this.#admission.accept({ socket, opening: args.at(-1) ?? '' });
   }
 
   /** Starts handling inbound connections, including queued ones. Call once the peers are known. */
@@ -167,9 +166,8 @@ export class PeerLinks {
     this.#admission.open();
   }
 
-  /** The secrets or the TLS settings have changed: see `Renewal`. */
+  /** The secrets have changed: see `Renewal`. */
   renew(): void {
-    for (const peer of this.#peers.values()) peer.isPlain = false;
     this.#renewal.renew(this.#peers.values());
   }
 
@@ -238,10 +236,10 @@ export class PeerLinks {
       address &&
       new Dialler({
         ...this.#options,
-        open: () => this.#connector.open(address),
+        open: () => connectToPeer(this.#options, address),
         onConnected: (socket, tookMs) => {
           const timeoutMs = Math.max(peer.handshakeTimeoutMs, tookMs * TRIPS);
-          this.#connections.greet(id, this.#connector.secure(socket, peer.isPlain), timeoutMs);
+          this.#connections.greet(id, socket, timeoutMs);
         },
         onUnreachable: (reason) => this.#onUnreachable(peer, reason),
       });
@@ -265,7 +263,6 @@ export class PeerLinks {
     }
     const link = new PeerLink({
       wire,
-      seal: createFrameSeal(agreed.keys),
       timers: this.#options.timers,
       idleTimeoutMs: (this.#options.idleTimeoutMs ?? DEFAULT_IDLE_TIMEOUT_MS) + Math.round(tookMs),
       onMessage: (entry) => {
@@ -279,7 +276,7 @@ export class PeerLinks {
     });
     const handshakeTimeoutMs = Math.max(HANDSHAKE_TIMEOUT_MS.min, tookMs * TRIPS);
     const linkedAtMs = this.#options.timers.nowMs();
-    Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', handshakeTimeoutMs, linkedAtMs });
+    Object.assign(peer, { secret: agreed.secret, handshakeTimeoutMs, linkedAtMs });
     this.#replace(peer, agreed.peer, link);
     this.#options.machines?.noteLinked(machine);
     this.#options.onLinked(id, { runId, name, version, protocols });
@@ -361,7 +358,6 @@ export class PeerLinks {
     if (peer === undefined) return;
 
     peer.failure = failure;
-    peer.isPlain = !peer.isPlain;
     if (reason === 'timeout') peer.handshakeTimeoutMs = Math.min(HANDSHAKE_TIMEOUT_MS.max, peer.handshakeTimeoutMs * 2);
     peer.dialler?.again();
   }

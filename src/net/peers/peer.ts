@@ -23,9 +23,6 @@ export interface Peer extends Renewable {
   processes: readonly Greeting[];
   handshakeTimeoutMs: number;
   secret: string | null;
-  isEncrypted: boolean;
-  /** During a TLS rollout: whether the next attempt uses plaintext. */
-  isPlain: boolean;
 }
 
 /** Why two monitors are not linked, and what to do. */
@@ -53,8 +50,6 @@ export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'ha
     askedBackAtMs: Number.NEGATIVE_INFINITY,
     processes: [],
     secret: null,
-    isEncrypted: false,
-    isPlain: false,
   };
 }
 

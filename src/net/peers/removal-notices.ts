@@ -1,6 +1,6 @@
 // Tells a removed host of its removal when no link to it is possible any more, because the secret or the feature level
-// has changed since. The notice is part of the handshake's refusal. It is signed with the opening key of the secret that
-// the removed host still has, so every monitor keeps the opening keys of its earlier secrets.
+// has changed since. The handshake authenticates the notice with the notice key of the secret that the removed host
+// still has, so every monitor keeps the notice keys of its earlier secrets.
 
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
@@ -9,7 +9,7 @@ import { JsonFile } from '../../platform/files/json-file.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { monitorSchema } from '../../platform/values/schemas.js';
-import { openingKeyOf } from './handshake/proof.js';
+import { noticeKeyOf } from './handshake/keys.js';
 
 export interface RemovalNoticesOptions {
   readonly file: string;
@@ -25,9 +25,9 @@ const MAX_KEYS = 64;
 /** After this time on a link, the sender of a notice has also sent the group states that say the same, or more. */
 const CATCH_UP_MS = 5000;
 
-export const openingKeysSchema = z.array(z.string().check(z.length(64))).check(z.maxLength(MAX_KEYS));
+export const noticeKeysSchema = z.array(z.string().check(z.length(64))).check(z.maxLength(MAX_KEYS));
 const fileSchema = z.object({
-  keys: openingKeysSchema,
+  keys: noticeKeysSchema,
   notice: z.nullable(z.object({ from: monitorSchema, atUnixMs: z.number() })),
 });
 type Stored = z.output<typeof fileSchema>;
@@ -46,7 +46,7 @@ export class RemovalNotices {
     this.#stored = this.#file.read() ?? { keys: [], notice: null };
   }
 
-  /** The opening keys of the present and of earlier secrets, oldest first. They grant no access. */
+  /** The notice keys of the present and of earlier secrets, oldest first. They grant no access. */
   get keys(): readonly string[] {
     return this.#stored.keys;
   }
@@ -58,7 +58,7 @@ export class RemovalNotices {
 
   /** Call at the start, and whenever the secrets have changed. */
   noteSecrets(secrets: readonly string[]): void {
-    const keys = [...new Set([...this.keys, ...secrets.map(openingKeyOf)])];
+    const keys = [...new Set([...this.keys, ...secrets.map(noticeKeyOf)])];
     if (keys.length > this.keys.length) this.#save({ keys: keys.slice(-MAX_KEYS) });
   }
 

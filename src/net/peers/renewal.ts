@@ -1,4 +1,4 @@
-// Replaces links after the secrets or TLS settings are reloaded.
+// Replaces links after the secrets are reloaded.
 
 import type { Cancel, Timers } from '../../platform/timers.js';
 import type { Dialler } from './dialler.js';
@@ -9,13 +9,11 @@ export interface Renewable {
   readonly link: PeerLink | null;
   /** The secret of the latest link; null if it has none. */
   readonly secret: string | null;
-  /** Whether the latest link uses TLS. */
-  readonly isEncrypted: boolean;
 }
 
 export interface Renewal {
   /**
-   * Replaces, without interruption, links that need TLS or do not use the preferred secret. Only the dialler can do so.
+   * Replaces, without interruption, links that do not use the preferred secret. Only the dialler can do so.
    * A link that still uses a removed secret is dropped after a grace period.
    */
   renew(peers: Iterable<Renewable>): void;
@@ -29,7 +27,6 @@ const STAGGER_MS = 2000;
 
 export interface RenewalOptions {
   readonly secrets: () => readonly string[];
-  readonly needsTls: (isEncrypted: boolean) => boolean;
   readonly timers: Timers;
 }
 
@@ -46,9 +43,7 @@ export function createRenewal(options: RenewalOptions): Renewal {
   return {
     renew: (peers) => {
       const secrets = options.secrets();
-      const isOutdated = ({ secret, isEncrypted }: Renewable): boolean =>
-        secret !== (secrets[0] ?? null) || options.needsTls(isEncrypted);
-      const outdated = [...peers].filter((peer) => peer.link !== null && isOutdated(peer));
+      const outdated = [...peers].filter((peer) => peer.link !== null && peer.secret !== (secrets[0] ?? null));
       for (const [index, peer] of outdated.entries()) {
         peer.dialler?.again();
         if (peer.secret !== null && !secrets.includes(peer.secret)) dropLater(peer, GRACE_MS + index * STAGGER_MS);

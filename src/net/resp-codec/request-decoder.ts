@@ -71,11 +71,6 @@ export class RequestDecoder {
   get heldBytes(): number {
     return this.#state.queue.length;
   }
-
-  /** A copy of the input that follows the last decoded request. */
-  rest(): Buffer {
-    return Buffer.from(this.#state.queue.peek(0, this.heldBytes));
-  }
 }
 
 interface State {

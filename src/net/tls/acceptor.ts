@@ -23,6 +23,8 @@ export interface TlsAcceptorOptions extends Pick<SchedulerOptions, 'timers' | 'p
 
 /** The record type that opens every TLS connection (RFC 8446, 5.1). No plaintext request starts with this byte. */
 const HANDSHAKE = 22;
+/** How a monitor opens a link. The RESP port hands such a connection over, and the link then starts its own TLS. */
+const LINK = '*3\r\n$7\r\nQUORATE\r\n$4\r\nLINK\r\n';
 const TIMEOUT_MS = 10_000;
 const MAX_PENDING = 1000;
 
@@ -67,7 +69,8 @@ export class TlsAcceptor {
     const close = (): void => void socket.destroy();
     const decide = (first: Buffer): void => {
       socket.off('data', decide).off('end', close);
-      if (acceptsPlain && first[0] !== HANDSHAKE) passPlain(socket, first, pass);
+      const isLink = port === 'resp' && first.toString('latin1', 0, LINK.length) === LINK;
+      if (isLink || (acceptsPlain && first[0] !== HANDSHAKE)) passPlain(socket, first, pass);
       else startHandshake({ socket, secureContext, handshakes, scheduler, isPeer, pass }).receive(first);
     };
     socket.on('data', decide).on('end', close);

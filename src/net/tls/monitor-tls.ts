@@ -1,8 +1,7 @@
-// The monitor's TLS certificate, shared by its ports and peer links and replaceable at run time.
+// The monitor's TLS certificate, shared by its ports and replaceable at run time.
 
 import { constants } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { connect, createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 
 /** The certificate and key are PEM-encoded. */
 export interface TlsSettings {
@@ -31,11 +30,6 @@ export class MonitorTls {
   replace(settings: TlsSettings | null): void {
     [this.#context, this.#respContext] = [contextOf(settings), contextOf(settings?.resp ?? null)];
     this.#settings = settings;
-  }
-
-  /** Wraps an outgoing link. The certificate is not verified: monitors authenticate with a channel-bound proof. */
-  call(socket: Socket, isTls: boolean): Socket {
-    return isTls ? connect({ socket, rejectUnauthorized: false }) : socket;
   }
 }
 

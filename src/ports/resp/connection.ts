@@ -15,8 +15,8 @@ import type { Context, Result } from './command.js';
 import { dispatch } from './dispatch.js';
 import { RequestDecoder } from '../../net/resp-codec/request-decoder.js';
 
-/** Takes over a socket, with the request that asked for the handoff and the bytes that followed it. */
-export type AcceptPeer = (socket: Socket, args: string[], rest: Buffer) => void;
+/** Takes over a socket, with the request that asked for the handoff. Input that followed that request is discarded. */
+export type AcceptPeer = (socket: Socket, args: string[]) => void;
 
 interface ConnectionOptions {
   readonly socket: Socket;
@@ -255,7 +255,7 @@ export class Connection implements Client, LimitedConnection {
       .off('drain', this.#onDrain)
       .off('close', this.#onClose)
       .off('error', this.#onError);
-    acceptPeer(socket, args, this.#decoder.rest());
+    acceptPeer(socket, args);
     if (this.#hasInputEnded) socket.end();
   }
 

@@ -1,8 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { monitorId } from '../../../sentinel/index.js';
-import { encodeGreeting } from '../../../src/net/peers/handshake/greeting.js';
 import { encodeCommand } from '../../../src/net/resp-codec/request-encoder.js';
 import { pause } from '../../../src/platform/timers.js';
 import type { SimulatedSite } from '../../../tools/simulator/whole/site.js';
@@ -85,19 +83,13 @@ describe('whole monitors on a bad network', () => {
     await site.form();
     let calls = 0;
     const impersonate = async (n: number): Promise<void> => {
-      const greeting = encodeGreeting({
-        monitor: monitorId(`${site.address(1)}:${RESP}`),
-        peer: monitorId(`${site.address(n)}:${RESP}`),
-        runId: 'a'.repeat(40),
-        instance: 'b'.repeat(32),
-        nonce: randomBytes(32).toString('hex'),
-        name: 'm1',
-        version: '0',
-        protocols: { oldest: 1, newest: 1, level: null },
-        proofs: [randomBytes(32).toString('hex')],
+      const opening = JSON.stringify({
+        from: `${site.address(1)}:${RESP}`,
+        to: `${site.address(n)}:${RESP}`,
+        keyIds: [randomBytes(32).toString('hex')],
       });
       const from = 10 + (calls++ % 200);
-      await send(from, { host: site.address(n), port: RESP }, encodeCommand(['QUORATE', 'LINK', greeting]), 60_000);
+      await send(from, { host: site.address(n), port: RESP }, encodeCommand(['QUORATE', 'LINK', opening]), 60_000);
       await site.cluster.clock.sleep(400);
     };
     const strangers = Array.from({ length: 600 }, (_, index) => () => impersonate(2 + (index % 2)));

@@ -16,6 +16,7 @@ import { modelEngineOf } from './model-engine.js';
 import { openPrograms } from './packet-filter.js';
 import { SimulatedProcess } from './process.js';
 import type { Servers } from './servers.js';
+import { startModelTls } from './tls.js';
 import type { Medium, Sockets } from './sockets.js';
 
 export interface HostOptions extends Medium {
@@ -132,6 +133,7 @@ export class SimulatedHost {
       uptimeAfter: (afterMs) => ((clock.nowMs() + afterMs) / 1000).toFixed(3),
       random: () => random.roll(RANDOM_STEPS) / RANDOM_STEPS,
       tcp: sockets.openedBy(owner),
+      startTls: startModelTls,
       fs: this.disk.openedBy(owner),
       hasInterface: () => true,
       engineOf: (name) => modelEngineOf(name, { ...this.#options, owner }),

@@ -1,15 +1,14 @@
 // Limits the number of unauthenticated connections. When all slots are taken the oldest is evicted, so idle clients
-// cannot block the port. Connections with a valid greeting have separate slots; otherwise, on a slow network, a flood
-// could evict a monitor before its proof arrives.
+// cannot block the port. Connections that have named a valid secret have separate slots; otherwise, on a slow network, a flood
+// could evict a monitor before its TLS handshake ends.
 
 import type { Socket } from 'node:net';
 import { plainAddress } from '../../client-limits/sender.js';
 
-/** A connection that started with `QUORATE LINK <greeting>`; `rest` holds the bytes after that command. */
+/** A connection that started with `QUORATE LINK <opening>`. */
 export interface IncomingLink {
   readonly socket: Socket;
-  readonly args: readonly string[];
-  readonly rest: Buffer;
+  readonly opening: string;
 }
 
 export interface AdmissionOptions {
@@ -25,7 +24,7 @@ export interface Admission {
   accept(link: IncomingLink): void;
   /** Admits the queued connections, and later ones immediately. */
   open(): void;
-  /** Marks the greeting as valid. If a secret is configured, producing one requires it. */
+  /** The connection has named a valid secret, which takes that secret or a recorded opening. */
   confirm(socket: Socket): void;
   /** Frees the slot of an authenticated connection. */
   leave(socket: Socket): void;

@@ -1,16 +1,12 @@
 // Tracks all inbound and outbound peer connections, and runs their handshakes with a timeout.
 
-import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { encodeCommand } from '../../resp-codec/request-encoder.js';
-import { UNAUTHENTICATED_LIMITS } from '../../resp-codec/request-decoder.js';
 import type { Timers } from '../../../platform/timers.js';
-import { createAcceptingHandshake } from './accepting.js';
-import { createDiallingHandshake } from './dialling.js';
+import type { StartTls } from '../../tls/psk.js';
 import type { IncomingLink } from './admission.js';
-import { LINK_COMMAND, type Identity, type Protocols } from './greeting.js';
-import type { Agreed, Handshake, HandshakeOptions, HandshakeStep } from './handshake.js';
+import type { Identity, Protocols } from './greeting.js';
+import { accept, dial, type Agreed, type Handshake, type HandshakeOptions } from './handshake.js';
 import type { RefusedHandshake, LinkRefusal, RefusalReason } from './refusal.js';
 import { createWire, type Wire } from './wire.js';
 
@@ -28,12 +24,13 @@ export interface ConnectionsOptions {
   /** The preferred secret first; read again for each handshake. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
+  readonly startTls: StartTls;
   readonly isKnownPeer: (monitor: MonitorId) => boolean;
   readonly keysOfRemoved: (monitor: MonitorId) => readonly string[] | null;
   /** A further reason to refuse a process that connects from this IP address. */
   readonly refusalOf: (peer: Identity, address: string) => RefusalReason | null;
-  /** An inbound connection has sent a valid greeting. */
-  readonly onGreeted: (socket: Socket) => void;
+  /** An inbound connection has named a valid secret. */
+  readonly onSecretNamed: (socket: Socket) => void;
   readonly onAgreed: (established: Established) => void;
   readonly onRefused: (refused: RefusedHandshake) => void;
 }
@@ -49,7 +46,6 @@ export interface PeerConnections {
 
 /** A long timeout is harmless, because admission limits the number of pending handshakes. */
 const RECEIVING_TIMEOUT_MS = 60_000;
-const NONCE_BYTES = 32;
 
 export function createConnections(options: ConnectionsOptions): PeerConnections {
   /** The value cancels the handshake; null after the handshake. */
@@ -60,7 +56,7 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     const wire = createWire({
       socket,
       timers: options.timers,
-      limits: UNAUTHENTICATED_LIMITS,
+      startTls: options.startTls,
       onClosed: () => {
         wires.delete(wire);
         if (wires.size === 0) onAllClosed?.();
@@ -87,22 +83,20 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
       },
     });
     wires.set(wire, negotiation);
+    negotiation.begin();
   };
 
   return {
     greet: (expected, socket, timeoutMs) => {
       const wire = wireOver(socket);
-      const handshake = createDiallingHandshake({ ...handshakeOptions(options, wire), expected });
-      start(wire, { handshake, timeoutMs, dialled: expected });
-      wire.send(handshake.opening);
+      start(wire, { handshake: dial(handshakeOptions(options, wire), expected), timeoutMs, dialled: expected });
     },
-    receive: ({ socket, args, rest }) => {
+    receive: ({ socket, opening }) => {
       const wire = wireOver(socket);
       const { isKnownPeer, keysOfRemoved } = options;
-      const callbacks = { isKnownPeer, keysOfRemoved, onGreeted: () => options.onGreeted(socket) };
-      const handshake = createAcceptingHandshake({ ...handshakeOptions(options, wire), ...callbacks });
+      const callbacks = { isKnownPeer, keysOfRemoved, onSecretNamed: () => options.onSecretNamed(socket) };
+      const handshake = accept({ ...handshakeOptions(options, wire), ...callbacks }, opening);
       start(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
-      wire.feed(Buffer.concat([encodeCommand([...LINK_COMMAND, args.at(-1) ?? '']), rest]));
     },
     close: () =>
       new Promise((resolve) => {
@@ -119,11 +113,10 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
 
 function handshakeOptions(options: ConnectionsOptions, wire: Wire): HandshakeOptions {
   return {
+    wire,
     self: options.self,
     protocols: options.protocols(),
     secrets: options.secrets(),
-    nonce: randomBytes(NONCE_BYTES).toString('hex'),
-    binding: () => wire.binding(),
     refusalOf: (peer) => options.refusalOf(peer, wire.remoteHost),
   };
 }
@@ -150,7 +143,7 @@ interface NegotiationOptions {
 }
 
 /** Runs one handshake. Calls back exactly once, unless the caller destroys the wire first. */
-function negotiate(options: NegotiationOptions): { cancel(): void } {
+function negotiate(options: NegotiationOptions): { begin(): void; cancel(): void } {
   const { wire, handshake, timers } = options;
   const startedAtMs = timers.nowMs();
   const failed = (reason: RefusalReason): void => {
@@ -164,17 +157,18 @@ function negotiate(options: NegotiationOptions): { cancel(): void } {
   let cancelTimeout = timers.after(options.timeoutMs, () => {
     cancelTimeout = timers.after(GRACE_MS, abort);
   });
-  const take = (step: HandshakeStep): void => {
-    if (step.args !== null) wire.send(step.args);
-    if (step.kind === 'reply') return;
+  const resume = (args: readonly Buffer[] = []): void => {
+    const { done, value } = handshake.next(args);
+    if (done !== true) return;
     cancelTimeout();
-    if (step.kind === 'done') return options.onAgreed(step.agreed, timers.nowMs() - startedAtMs);
+    if ('peer' in value) return options.onAgreed(value, timers.nowMs() - startedAtMs);
     wire.finish();
-    options.onRefused(step.refusal);
+    options.onRefused(value);
   };
   wire.listen({
-    onCommand: (args) => take(handshake.receive(args)),
-    onEnd: ({ kind }) => failed(kind === 'garbage' ? 'malformed' : kind === 'tls' ? 'no-tls' : 'closed'),
+    onCommand: resume,
+    onSecure: resume,
+    onEnd: ({ kind }) => failed(kind === 'garbage' ? 'malformed' : kind === 'tls' ? 'tls-failed' : 'closed'),
   });
-  return { cancel: () => cancelTimeout() };
+  return { begin: resume, cancel: () => cancelTimeout() };
 }

@@ -1,14 +1,12 @@
-// The greetings with which two monitors identify themselves, and their encoding. It is the same in all protocols, so
+// The opening and the greetings, with which two monitors identify themselves. They are the same in all protocols, so
 // that any two versions can tell each other why they do not match. Protocol N consists of the messages of feature level N.
 
 import * as z from 'zod/mini';
 import { supportsLevel, type Levels, type MonitorId } from '../../../../sentinel/index.js';
 import { parseJson } from '../../../platform/json.js';
 import { countSchema as count, levelsSchema, monitorSchema as monitor } from '../../../platform/values/schemas.js';
+import { printable } from '../../../platform/values/printable.js';
 import { MAX_SECRETS } from '../../../platform/secrets.js';
-
-/** The command that starts a handshake. */
-export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;
 
 export interface Identity {
   /** `host:resp_port`. */
@@ -31,56 +29,40 @@ export interface Protocols extends Levels {
 
 export interface Greeting extends Identity {
   readonly protocols: Protocols;
-  /** 64 random hex digits, new for each connection. */
-  readonly nonce: string;
-  /** The monitor that the sender expects at the other end. */
-  readonly peer: MonitorId;
 }
 
-/** The first message of the dialler. */
-export interface Opening extends Greeting {
+/** The dialler's first message, which is not encrypted. */
+export interface Opening {
+  readonly from: MonitorId;
+  readonly to: MonitorId;
   /** One for each secret of the dialler, the preferred secret first. */
-  readonly proofs: readonly string[];
+  readonly keyIds: readonly string[];
 }
-
-/** The acceptor's reply. */
-export interface Challenge extends Greeting {
-  /** Index of the proof in the opening whose secret both ends know; null without a secret. */
-  readonly chosen: number | null;
-}
-
-export const protocolsSchema: z.ZodMiniType<Protocols> = z.extend(levelsSchema, { level: z.nullable(count) });
 
 const word = z.string().check(z.maxLength(256));
 const hex = (digits: number) => z.string().check(z.regex(new RegExp(`^[0-9a-f]{${digits}}$`)));
-const greeting = {
-  monitor,
+const openingSchema = z.object({
+  from: monitor,
+  to: monitor,
+  keyIds: z.array(hex(64)).check(z.maxLength(MAX_SECRETS)),
+});
+const greetingSchema = z.object({
   runId: hex(40),
   instance: hex(32),
   name: word,
-  version: word,
-  protocols: protocolsSchema,
-  nonce: hex(64),
-  peer: monitor,
-};
-const openingSchema: z.ZodMiniType<Opening> = z.object({
-  ...greeting,
-  proofs: z.array(hex(64)).check(z.maxLength(MAX_SECRETS)),
+  version: z.pipe(word, z.transform(printable)),
+  protocols: z.extend(levelsSchema, { level: z.nullable(count) }),
 });
-const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
-
-export function encodeGreeting(fields: Opening | Challenge): string {
-  return JSON.stringify(fields);
-}
 
 /** Null if the text is malformed. */
 export function readOpening(text: string): Opening | null {
   return openingSchema.safeParse(parseJson(text)).data ?? null;
 }
 
-/** Null if the text is malformed. */
-export function readChallenge(text: string): Challenge | null {
-  return challengeSchema.safeParse(parseJson(text)).data ?? null;
+/** `sender` is the monitor that TLS has authenticated. Null if the text is malformed. */
+export function readGreeting(text: string, sender: MonitorId): Greeting | null {
+  const { data } = greetingSchema.safeParse(parseJson(text));
+  return data === undefined ? null : { ...data, monitor: sender };
 }
 
 /** The highest protocol that both speak. Null if there is none, or if one does not support the cluster's level. */

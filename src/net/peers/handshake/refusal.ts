@@ -1,10 +1,7 @@
-// The reasons for refusing a link, with their wire format, log messages and hints.
+// The reasons for refusing a link, with their log messages and hints.
 
-import * as z from 'zod/mini';
-import { parseJson } from '../../../platform/json.js';
-import { printable } from '../../../platform/values/printable.js';
 import { UPGRADE_GUIDE } from '../../../texts/level-text.js';
-import { protocolsSchema, type Greeting } from './greeting.js';
+import type { Greeting } from './greeting.js';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 
@@ -26,7 +23,7 @@ export type RefusalReason =
   | 'wrong-direction'
   | 'malformed'
   | 'not-quorate'
-  | 'no-tls'
+  | 'tls-failed'
   | 'timeout'
   | 'closed';
 
@@ -35,12 +32,8 @@ export interface LinkRefusal {
   /** The ID that the peer claimed, if any. */
   readonly claimed: string | null;
   /** With `other-protocol`: what the other end runs. */
-  readonly build?: Build | undefined;
-  /** With `removed-here` and `removed-there`: see `proofOfRemoval`. */
-  readonly notice?: string | undefined;
+  readonly build?: Pick<Greeting, 'version' | 'protocols'>;
 }
-
-export type Build = Pick<Greeting, 'version' | 'protocols'>;
 
 export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
   'other-protocol': 'link refused: the versions are too far apart',
@@ -59,7 +52,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
   'wrong-direction': 'link refused: the monitor with the lower ID must initiate the connection',
   malformed: 'link refused: malformed handshake',
   'not-quorate': 'link refused: the program at this address is not a Quorate monitor',
-  'no-tls': 'link refused: TLS negotiation failed',
+  'tls-failed': 'link refused: TLS negotiation failed',
   timeout: 'link refused: the handshake timed out',
   closed: 'link refused: the peer closed the connection during the handshake',
 };
@@ -88,43 +81,29 @@ export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
   'unknown-there': SAME_PEERS,
   malformed: 'check which program listens on that port',
   'not-quorate': 'fix monitor.peers, or stop that program',
-  'no-tls': 'set monitor.tls on both hosts',
+  'tls-failed': 'check whether a proxy or a firewall between the hosts alters the traffic',
   timeout: 'check the network and the load on both hosts',
-  closed: 'check whether that monitor is starting, is stopping or requires TLS',
+  closed: 'check whether that monitor is starting or stopping',
 };
 
 const REASONS = Object.keys(REFUSAL_TEXTS) as RefusalReason[];
-const version = z.pipe(z.string().check(z.maxLength(256)), z.transform(printable));
-const schema = z.object({
-  reason: z.enum(REASONS),
-  build: z.optional(z.object({ version, protocols: protocolsSchema })),
-  notice: z.optional(z.string()),
-});
 
-/** The reason for the other end, from that end's point of view. */
-export function encodeRefusal({ reason, build, notice }: Omit<LinkRefusal, 'claimed'>): string {
-  return JSON.stringify({ reason: mirrored(reason), build, notice });
+/** The reason that a peer has sent. */
+export function readReason(text: string): RefusalReason {
+  return REASONS.find((reason) => reason === text) ?? 'malformed';
 }
 
-/** Null if the text is malformed. */
-export function decodeRefusal(text: string): Omit<LinkRefusal, 'claimed'> | null {
-  return schema.safeParse(parseJson(text)).data ?? null;
-}
-
-function mirrored(reason: RefusalReason): RefusalReason {
+/** The reason from the point of view of the other end. */
+export function mirrored(reason: RefusalReason): RefusalReason {
   switch (reason) {
     case 'secret-missing-here':
       return 'secret-missing-there';
     case 'secret-missing-there':
       return 'secret-missing-here';
-    case 'other-monitor':
-      return 'meant-for-another';
     case 'meant-for-another':
       return 'other-monitor';
     case 'unknown-here':
       return 'unknown-there';
-    case 'unknown-there':
-      return 'unknown-here';
     case 'replaced-there':
       return 'replaced-here';
     case 'removed-there':

@@ -1,9 +1,14 @@
-// Exchanges RESP commands over one socket.
+// Exchanges RESP commands over one socket, at first in the clear and then in TLS.
 
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { encodeCommand } from '../../resp-codec/request-encoder.js';
-import { RequestDecoder, type Decoded, type DecoderLimits } from '../../resp-codec/request-decoder.js';
+import {
+  RequestDecoder,
+  UNAUTHENTICATED_LIMITS,
+  type Decoded,
+  type DecoderLimits,
+} from '../../resp-codec/request-decoder.js';
+import type { PskOptions, StartTls } from '../../tls/psk.js';
 import { isTlsError } from '../../tls/tls-error.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
@@ -11,8 +16,8 @@ import type { Cancel, Timers } from '../../../platform/timers.js';
 export interface Wire {
   /** Replaces the listener, also for commands that have already arrived. */
   listen(listener: WireListener): void;
-  /** Injects bytes that were already read from the socket. */
-  feed(chunk: Buffer): void;
+  /** Discards the input that has arrived in the clear. Nothing may be sent until `onSecure`. */
+  startTls(options: Pick<PskOptions, 'key' | 'isServer'>): void;
   send(args: readonly (string | Buffer)[]): void;
   setLimits(limits: DecoderLimits): void;
   /** Bytes not yet handed to the kernel. */
@@ -24,13 +29,13 @@ export interface Wire {
   /** Closes immediately; the listener is no longer called. */
   destroy(): void;
   readonly remoteHost: string;
+  /** The TCP connection. */
   readonly socket: Socket;
-  /** The TLS channel binding in hex (RFC 5705); empty without TLS. Call only after the first input. */
-  binding(): string;
 }
 
 export interface WireListener {
   onCommand(args: readonly Buffer[]): void;
+  onSecure?(): void;
   /** At most once. */
   onEnd(end: WireEnd): void;
 }
@@ -38,7 +43,7 @@ export interface WireListener {
 export interface WireEnd {
   /**
    * `garbage`: protocol error; `closed`: closed or reset by the remote host; `lost`: that host is unreachable; `tls`:
-   * TLS negotiation failed.
+   * the TLS handshake failed, or a record was altered.
    */
   readonly kind: 'closed' | 'garbage' | 'lost' | 'tls';
   readonly text: string;
@@ -49,12 +54,11 @@ const NO_ANSWER: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'EN
 
 const KEEPALIVE_MS = 1000;
 const FINISH_TIMEOUT_MS = 200;
-const BINDING_BYTES = 32;
 
 export interface WireOptions {
   readonly socket: Socket;
   readonly timers: Timers;
-  readonly limits: DecoderLimits;
+  readonly startTls: StartTls;
   /** Called when the socket closes, for any reason. */
   readonly onClosed: () => void;
 }
@@ -68,7 +72,10 @@ class SocketWire implements Wire {
   readonly remoteHost: string;
   readonly socket: Socket;
   readonly #timers: Timers;
-  readonly #decoder;
+  readonly #startTls: StartTls;
+  /** The socket, or the TLS connection in it. */
+  #stream: Socket;
+  #decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
   #listener: WireListener | null = null;
   #hasEnded = false;
   #lastReadAtMs: number;
@@ -78,30 +85,46 @@ class SocketWire implements Wire {
     const { socket } = options;
     this.socket = socket;
     this.#timers = options.timers;
-    this.#decoder = new RequestDecoder(options.limits);
+    this.#startTls = options.startTls;
+    this.#stream = socket;
     this.#lastReadAtMs = options.timers.nowMs();
     this.remoteHost = socket.remoteAddress ?? '';
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEPALIVE_MS);
-    socket.on('data', (chunk: Buffer) => this.feed(chunk));
-    socket.on('error', (error: NodeJS.ErrnoException) => {
-      const kind = isTlsError(error) ? 'tls' : NO_ANSWER.has(error.code ?? '') ? 'lost' : 'closed';
-      this.#end({ kind, text: error.message });
-    });
-    socket.on('end', () => this.#end({ kind: 'closed', text: 'closed by the peer' }));
     socket.on('close', () => {
       this.#cancelFinish();
       this.#end({ kind: 'closed', text: 'closed' });
       options.onClosed();
     });
-    socket.resume();
+    this.#read(socket);
   }
 
   listen(listener: WireListener): void {
     this.#listener = listener;
   }
 
-  feed(chunk: Buffer): void {
+  startTls(options: Pick<PskOptions, 'key' | 'isServer'>): void {
+    this.socket.off('data', this.#onData);
+    this.#decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
+    const onSecure = (secured: Socket): void => {
+      this.#read(secured);
+      if (!this.#hasEnded) this.#listener?.onSecure?.();
+    };
+    this.#startTls(this.socket, { ...options, onSecure, onError: this.#onError });
+  }
+
+  #read(stream: Socket): void {
+    this.#stream = stream;
+    stream.on('data', this.#onData).on('error', this.#onError);
+    stream.on('end', () => this.#end({ kind: 'closed', text: 'closed by the peer' })).resume();
+  }
+
+  readonly #onError = (error: NodeJS.ErrnoException): void => {
+    const kind = isTlsError(error) ? 'tls' : NO_ANSWER.has(error.code ?? '') ? 'lost' : 'closed';
+    this.#end({ kind, text: kind === 'tls' ? `TLS failed: ${error.code}` : error.message });
+  };
+
+  readonly #onData = (chunk: Buffer): void => {
     if (this.#hasEnded) return;
     this.#lastReadAtMs = this.#timers.nowMs();
     this.#decoder.append(chunk);
@@ -109,15 +132,15 @@ class SocketWire implements Wire {
       if (one.kind === 'command') this.#listener?.onCommand(one.args);
       else return this.#end({ kind: 'garbage', text: one.kind === 'nothing' ? 'an empty request' : one.text });
     }
-  }
+  };
 
-  /** Decodes one command at a time, because handling it may close the wire or change the limits. */
+  /** Decodes one command at a time, because handling it may close the wire, start TLS or change the limits. */
   #next(): Decoded | null {
     return this.#hasEnded ? null : this.#decoder.next();
   }
 
   send(args: readonly (string | Buffer)[]): void {
-    if (!this.#hasEnded) this.socket.write(encodeCommand(args));
+    if (!this.#hasEnded) this.#stream.write(encodeCommand(args));
   }
 
   setLimits(limits: DecoderLimits): void {
@@ -125,13 +148,7 @@ class SocketWire implements Wire {
   }
 
   waitingBytes(): number {
-    return this.socket.writableLength;
-  }
-
-  binding(): string {
-    const { socket } = this;
-    if (!(socket instanceof TLSSocket)) return '';
-    return socket.exportKeyingMaterial(BINDING_BYTES, 'EXPORTER-quorate-link', Buffer.alloc(0)).toString('hex');
+    return this.#stream.writableLength;
   }
 
   lastReadAtMs(): number {
@@ -141,13 +158,13 @@ class SocketWire implements Wire {
   finish(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.socket.end();
-    this.#cancelFinish = this.#timers.after(FINISH_TIMEOUT_MS, () => this.socket.destroy());
+    this.#stream.end();
+    this.#cancelFinish = this.#timers.after(FINISH_TIMEOUT_MS, () => this.#stream.destroy());
   }
 
   destroy(): void {
     this.#hasEnded = true;
-    this.socket.destroy();
+    this.#stream.destroy();
   }
 
   #end(end: WireEnd): void {

@@ -1,13 +1,18 @@
 import { connect } from 'node:net';
 import { expect } from 'chai';
+import { monitorId } from '../../../../sentinel/index.js';
+import { noticeKeyOf } from '../../../../src/net/peers/handshake/keys.js';
 import { readAddress, type Address } from '../../../../src/platform/endpoint/host-port.js';
 import { encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { INVITE } from './arbitrary-message.js';
-import { connectRawPeer, GREETING, linkUp, rawPeerOn, useListeners, useMonitors } from './link-bed.js';
+import { connectRawPeer, GREETING, introduce, linkUp, openLink, useListeners, useMonitors } from './link-bed.js';
 
 const SECRET = 'open sesame';
+const IMPERSONATED = monitorId('127.0.66.1:1');
+
+type Pass = (bytes: Buffer) => Buffer;
 
 describe('peers/links under attack', () => {
   const start = useMonitors({ secret: SECRET });
@@ -25,40 +30,71 @@ describe('peers/links under attack', () => {
     await waitFor('unlinked', () => acceptor.events.length === 2);
 
     const attacker = await connectRawPeer(acceptor.listensAt);
-    attacker.socket.write(Buffer.concat(recorded));
-    expect((await attacker.next())?.[1]).to.equal('CHALLENGE');
-    expect((await attacker.next())?.[1]).to.equal('REFUSED');
+    attacker.socket.write(recorded[0] ?? '');
+    expect((await attacker.next())?.[1]).to.equal('STARTTLS');
+    attacker.socket.write(Buffer.concat(recorded.slice(1)));
+    await waitFor('the refusal', () => acceptor.logged.length > 0);
     expect(acceptor.received).to.have.length(1);
     expect(acceptor.events).to.have.length(2);
-    expect(acceptor.logged[0]?.fields['reason']).to.equal('wrong-secret');
+    expect(acceptor.logged[0]?.fields['reason']).to.equal('tls-failed');
   });
 
-  it('refuse their own proof, reflected by a program that impersonates the peer', async () => {
-    const dialler = await start('127.0.66.1');
-    const answers: string[][] = [];
-    const pretender = await listen('127.0.66.2', (socket) => {
-      const seen = rawPeerOn(socket);
-      const play = async () => {
-        const opening = await seen.next();
-        const challenge = { ...GREETING, chosen: 0, monitor: pretender, peer: dialler.id };
-        seen.send('QUORATE', 'CHALLENGE', JSON.stringify(challenge));
-        const proof = await seen.next();
-        seen.send('QUORATE', 'READY', proof?.[2] ?? '');
-        answers.push(opening ?? [], proof ?? [], (await seen.next()) ?? []);
-      };
-      play().catch((error: unknown) => answers.push([String(error)]));
+  it('show neither greetings nor messages on the network', async () => {
+    let seen = '';
+    const { dialler, acceptor } = await linkedThrough((bytes) => {
+      seen += bytes.toString('latin1');
+      return bytes;
     });
-    dialler.links.add(pretender);
-    await waitFor('the pretender was answered', () => answers.length >= 3);
-    expect(answers.slice(0, 3).map((args) => args[1])).to.deep.equal(['LINK', 'PROOF', 'REFUSED']);
-    expect(dialler.events).to.deep.equal([]);
+    dialler.links.send(acceptor.id, 'g', INVITE);
+    await waitFor('the message came', () => acceptor.received.length === 1);
+    expect(seen).to.include('LINK');
+    expect(seen).to.not.match(/HELLO|name of|FRAME|invite/);
+  });
+
+  it('refuse a program that can name the secret, but has only its notice key', async () => {
+    const acceptor = await start('127.0.66.2');
+    acceptor.links.add(IMPERSONATED);
+    const attacker = await openLink(acceptor, IMPERSONATED, SECRET);
+    expect(await attacker.startTls(noticeKeyOf(SECRET)).catch(() => 'failed')).to.equal('failed');
+    await waitFor('the refusal', () => acceptor.logged.length > 0);
+    expect([acceptor.logged[0]?.fields['reason'], acceptor.events]).to.deep.equal(['tls-failed', []]);
+  });
+
+  it('ignore commands that were injected before TLS, in either direction', async () => {
+    const injected = Buffer.concat([
+      encodeCommand(['QUORATE', 'HELLO', JSON.stringify(GREETING)]),
+      encodeCommand(['QUORATE', 'READY', '']),
+      encodeCommand(['FRAME', encodeBatch([encodeMessage('g', INVITE)])]),
+    ]);
+    const inject = (bytes: Buffer) => (bytes.includes('QUORATE') ? Buffer.concat([bytes, injected]) : bytes);
+    const { dialler, acceptor } = await linkedThrough(inject, inject);
+    expect([dialler.infos[0]?.name, acceptor.infos[0]?.name]).to.deep.equal([
+      'name of 127.0.66.3',
+      'name of 127.0.66.1',
+    ]);
+    expect([...dialler.received, ...acceptor.received]).to.deep.equal([]);
+  });
+
+  it('refuse a connection whose opening was altered', async () => {
+    const alter = (bytes: Buffer) => {
+      const opening = /\{"from".*\}/.exec(String(bytes))?.[0];
+      return opening ? encodeCommand(['QUORATE', 'LINK', opening.replace(/\["\w+",/, '[')]) : bytes;
+    };
+    const { dialler, acceptor } = await separatedBy(alter, (bytes) => bytes, ['new', SECRET]);
+    introduce(dialler, acceptor);
+    await waitFor('the refusal', () => acceptor.logged.length > 0 && dialler.logged.length > 0);
+    expect([dialler, acceptor].map(({ logged }) => logged[0]?.fields['reason'])).to.deep.equal([
+      'tls-failed',
+      'tls-failed',
+    ]);
+    expect([...dialler.events, ...acceptor.events]).to.deep.equal([]);
   });
 
   const IN_CIPHERTEXT = 30;
-  const TAMPERING: readonly [string, (bytes: Buffer) => Buffer][] = [
+  const TAMPERING: readonly [string, Pass][] = [
     ['changed', (bytes) => Buffer.from(bytes.map((byte, place) => (place === IN_CIPHERTEXT ? byte ^ 1 : byte)))],
     ['repeated', (bytes) => Buffer.concat([bytes, bytes])],
-    ['sent without its tag', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', INVITE)])])],
+    ['sent in the clear', () => encodeCommand(['FRAME', encodeBatch([encodeMessage('g', INVITE)])])],
   ];
   for (const [what, meddle] of TAMPERING) {
     it(`are closed when a frame is ${what} in transit`, async () => {
@@ -67,26 +103,31 @@ describe('peers/links under attack', () => {
       isTampering = true;
       dialler.links.send(acceptor.id, 'g', INVITE);
       await waitFor('dropped', () => acceptor.events.length >= 2);
-      expect(acceptor.events[1]).to.contain('frame authentication failed');
+      expect(acceptor.events[1]).to.contain('TLS failed');
       expect(acceptor.received).to.have.length(what === 'repeated' ? 1 : 0);
     });
   }
 
-  /** A linked pair with a man in the middle, who can read and modify the dialler's data. */
-  async function linkedThrough(pass: (bytes: Buffer) => Buffer) {
+  async function linkedThrough(pass: Pass, passBack: Pass = (bytes) => bytes) {
+    const pair = await separatedBy(pass, passBack, [SECRET]);
+    await linkUp(pair.dialler, pair.acceptor);
+    return pair;
+  }
+
+  /** A pair with a man in the middle, who can read and modify the data of the dialler, and that of the acceptor. */
+  async function separatedBy(pass: Pass, passBack: Pass, secret: readonly string[]) {
     let target: Address | null = null;
     const middle = await listen('127.0.66.2', (near) => {
       const far = connect(target ?? { host: '127.0.66.3', port: 1 });
       near.on('data', (bytes: Buffer) => far.write(pass(bytes)));
-      far.on('data', (bytes: Buffer) => near.write(bytes));
-      far.on('close', () => near.destroy());
+      far.on('data', (bytes: Buffer) => near.write(passBack(bytes)));
+      far.on('close', () => near.end());
       near.on('close', () => far.destroy());
       for (const socket of [near, far]) socket.on('error', () => undefined);
     });
-    const acceptor = await start('127.0.66.3', { as: middle });
+    const acceptor = await start('127.0.66.3', { as: middle, secret });
     target = readAddress(acceptor.listensAt);
-    const dialler = await start('127.0.66.1');
-    await linkUp(dialler, acceptor);
+    const dialler = await start('127.0.66.1', { secret });
     return { dialler, acceptor };
   }
 });

@@ -9,6 +9,8 @@ import { RequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp
 import { nodeTcp } from '../../../../src/platform/endpoint/tcp.js';
 import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
 import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { startNodeTls } from '../../../../src/net/tls/psk.js';
+import { keyIdOf, NO_SECRET, noticeKeyOf, pskOf } from '../../../../src/net/peers/handshake/keys.js';
 import { TlsAcceptor } from '../../../../src/net/tls/acceptor.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 import { waitFor } from '../../../kit/wait-for.js';
@@ -29,7 +31,7 @@ export interface BedMonitor {
   close(): Promise<void>;
 }
 
-export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets' | 'tls'>> & {
+export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets'>> & {
   tls?: MonitorTls;
   runId?: string;
   /** One secret, or several with the preferred one first, or none. */
@@ -64,7 +66,7 @@ async function startMonitor(host: string, options: BedOptions = {}): Promise<Bed
     secrets: () => [options.secret ?? []].flat(),
     expected: [],
     localAddress: host,
-    tls: null,
+    startTls: startNodeTls,
     timers: systemTimers,
     log: { warn: log },
     random: () => 0.5,
@@ -87,7 +89,7 @@ async function startMonitor(host: string, options: BedOptions = {}): Promise<Bed
   });
   server.on('connection', (socket) => {
     accepted.push(socket);
-    tls.accept(socket, (inside) => acceptPeer(inside, links));
+    tls.accept(socket, (inside) => acceptPeer(inside, links), 'resp');
   });
   const close = async () => {
     server.close();
@@ -142,7 +144,10 @@ function acceptPeer(socket: Socket, links: PeerLinks): void {
     if (one?.kind !== 'command') return;
     socket.removeAllListeners();
     const args = one.args.map((arg) => arg.toString());
-    links.accept(socket, args, decoder.rest());
+    // The RESP server hands a connection over in the middle of a batch of replies.
+    socket.cork();
+    links.accept(socket, args);
+    socket.uncork();
   };
   socket.on('error', () => undefined);
   socket.on('data', onData);
@@ -156,14 +161,13 @@ export const portOf = (server: Server): number => {
 /** 40 hex digits, derived from the host. */
 export const runIdOf = (host: string): string => Buffer.from(host).toString('hex').padEnd(40, '0').slice(0, 40);
 
-/** The fields of a raw peer's greeting that do not depend on the other end. */
+/** The greeting of a raw peer. */
 export const GREETING = {
   protocols: { oldest: 1, newest: 1, level: null },
   runId: 'a'.repeat(40),
   instance: 'd'.repeat(32),
   name: 'stranger',
   version: '0',
-  nonce: 'c'.repeat(64),
 };
 
 /** An unknown program that sends commands to a monitor. */
@@ -180,6 +184,22 @@ export async function connectRawPeer(target: MonitorId): Promise<RawPeer> {
   const socket = connect(address);
   await once(socket, 'connect');
   return rawPeerOn(socket);
+}
+
+/** Connects as `from`, and asks for TLS with this secret. Resolves when the monitor has agreed. */
+export async function openLink(target: BedMonitor, from: MonitorId, secret = NO_SECRET) {
+  const ends = { from, to: target.id };
+  const opening = { ...ends, keyIds: [keyIdOf(noticeKeyOf(secret), ends)] };
+  const rawPeer = await connectRawPeer(target.listensAt);
+  rawPeer.send('QUORATE', 'LINK', JSON.stringify(opening));
+  await rawPeer.next();
+  /** `source` replaces the secret in the key. */
+  const startTls = (source = secret) =>
+    new Promise<RawPeer>((resolve, onError) => {
+      const onSecure = (secured: Socket) => resolve(rawPeerOn(secured));
+      startNodeTls(rawPeer.socket, { key: pskOf(source, opening), isServer: false, onSecure, onError });
+    });
+  return { ...rawPeer, startTls };
 }
 
 export function rawPeerOn(socket: Socket): RawPeer {

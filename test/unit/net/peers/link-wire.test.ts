@@ -3,7 +3,7 @@ import { hostOf, monitorId, type Message } from '../../../../sentinel/index.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { INVITE } from './arbitrary-message.js';
-import { connectRawPeer, GREETING, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
+import { GREETING, openLink, useMonitors, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
 const RAW_PEER = monitorId('127.0.66.1:1');
@@ -31,10 +31,9 @@ describe('peers/links, tested by a program at the other end', () => {
 
   it('use a second connection only when its handshake is complete', async () => {
     const { acceptor, rawPeer: first } = await linked();
-    const second = await greet(acceptor, { instance: 'e'.repeat(32) });
-    expect((await second.next())?.[1]).to.equal('CHALLENGE');
+    const second = await secure(acceptor);
     expect(acceptor.events).to.deep.equal(['+127.0.66.1:1']);
-    second.send('QUORATE', 'PROOF', '');
+    second.send('QUORATE', 'HELLO', JSON.stringify({ ...GREETING, instance: 'e'.repeat(32) }));
     expect((await second.next())?.[1]).to.equal('READY');
     expect(await first.next()).to.equal(null);
     expect(acceptor.events.slice(1)).to.deep.equal([
@@ -83,7 +82,7 @@ describe('peers/links, tested by a program at the other end', () => {
 
   const DAMAGED: readonly [string, string, RegExp][] = [
     ['a frame that is not a list', '*2\r\n$5\r\nFRAME\r\n$2\r\n{}\r\n', /malformed frame/],
-    ['another command', '*1\r\n$4\r\nPING\r\n', /authentication failed/],
+    ['another command', '*1\r\n$4\r\nPING\r\n', /unexpected command/],
     ['a frame of more than 1 MiB', '*2\r\n$5\r\nFRAME\r\n$1048577\r\n', /Protocol error/],
     ['garbage', '*9999999999\r\n', /Protocol error/],
   ];
@@ -119,23 +118,24 @@ describe('peers/links, tested by a program at the other end', () => {
     rawPeer.socket.destroy();
   });
 
-  it('end a handshake that takes longer than a minute', async () => {
-    const timers = createManualTimers();
-    const acceptor = await start({ timers });
-    const rawPeer = await greet(acceptor);
-    expect((await rawPeer.next())?.[1]).to.equal('CHALLENGE');
-    timers.advance(61_000);
-    expect(await rawPeer.next()).to.equal(null);
-    expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['timeout']);
-  });
+  for (const [where, begin] of [
+    ['before TLS', (acceptor: BedMonitor) => openLink(acceptor, RAW_PEER)],
+    ['in TLS', secure],
+  ] as const) {
+    it(`end a handshake that stays ${where} for longer than a minute`, async () => {
+      const timers = createManualTimers();
+      const acceptor = await start({ timers });
+      const rawPeer = await begin(acceptor);
+      timers.advance(61_000);
+      expect(await rawPeer.next()).to.equal(null);
+      expect(acceptor.logged.map((line) => line.fields['reason'])).to.deep.equal(['timeout']);
+    });
+  }
 
   it('refuse a version that is too far away, and tell both ends what to do', async () => {
     const acceptor = await start();
     const rawPeer = await greet(acceptor, { protocols: { oldest: 2, newest: 3, level: 2 } });
-    const answer = await rawPeer.next();
-    expect(answer?.slice(0, 2)).to.deep.equal(['QUORATE', 'REFUSED']);
-    const build = { version: '1.2.3', protocols: { oldest: 1, newest: 1, level: null } };
-    expect(JSON.parse(answer?.[2] ?? '')).to.deep.equal({ reason: 'other-protocol', build });
+    expect(await rawPeer.next()).to.deep.equal(['QUORATE', 'REFUSED', 'other-protocol']);
     expect(await rawPeer.next()).to.equal(null);
     const failure = {
       problem: `${ACCEPTOR} runs Quorate 1.2.3 for feature level 1, ${hostOf(RAW_PEER)} runs Quorate 0 for feature levels 2 to 3, and the cluster is at level 2`,
@@ -146,18 +146,22 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 });
 
-/** Connects as `RAW_PEER`, and sends a greeting with these changes. */
-async function greet(acceptor: BedMonitor, changes: Partial<Record<keyof typeof GREETING, unknown>> = {}) {
-  const rawPeer = await connectRawPeer(acceptor.id);
-  const greeting = { ...GREETING, monitor: RAW_PEER, peer: acceptor.id, proofs: [], ...changes };
-  rawPeer.send('QUORATE', 'LINK', JSON.stringify(greeting));
+/** Connects as `RAW_PEER`, starts TLS, and reads the acceptor's greeting. */
+async function secure(acceptor: BedMonitor) {
+  const rawPeer = await (await openLink(acceptor, RAW_PEER)).startTls();
+  expect((await rawPeer.next())?.[1]).to.equal('HELLO');
+  return rawPeer;
+}
+
+/** Also sends a greeting with these changes. */
+async function greet(acceptor: BedMonitor, changes: Partial<Record<keyof typeof GREETING, unknown>>) {
+  const rawPeer = await secure(acceptor);
+  rawPeer.send('QUORATE', 'HELLO', JSON.stringify({ ...GREETING, ...changes }));
   return rawPeer;
 }
 
 async function shakeHands(acceptor: BedMonitor, instance = GREETING.instance) {
   const rawPeer = await greet(acceptor, { instance });
-  await rawPeer.next();
-  rawPeer.send('QUORATE', 'PROOF', '');
   await rawPeer.next();
   return rawPeer;
 }

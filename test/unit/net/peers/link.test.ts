@@ -1,7 +1,6 @@
 import { Socket } from 'node:net';
 import { expect } from 'chai';
 import type { Message } from '../../../../sentinel/index.js';
-import { createFrameSeal } from '../../../../src/net/peers/frame-seal.js';
 import { PeerLink, MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
 import { encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import type { Wire, WireListener } from '../../../../src/net/peers/handshake/wire.js';
@@ -23,7 +22,7 @@ function setUp() {
   const state = { lastReadAtMs: 0, waitingBytes: 0, listener: null as WireListener | null };
   const wire: Wire = {
     listen: (listener) => void (state.listener = listener),
-    feed: () => undefined,
+    startTls: () => undefined,
     send: (args) => void seen.frames.push(Buffer.from(args[1] ?? '')),
     setLimits: () => undefined,
     waitingBytes: () => state.waitingBytes,
@@ -32,11 +31,9 @@ function setUp() {
     destroy: () => undefined,
     remoteHost: '127.0.0.1',
     socket: new Socket(),
-    binding: () => '',
   };
   const link = new PeerLink({
     wire,
-    seal: createFrameSeal(null),
     timers,
     idleTimeoutMs: 3000,
     onMessage: (entry) => seen.messages.push(entry),

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { openingKeyOf } from '../../../../src/net/peers/handshake/proof.js';
+import { noticeKeyOf } from '../../../../src/net/peers/handshake/keys.js';
 import { RemovalNotices } from '../../../../src/net/peers/removal-notices.js';
 import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
@@ -30,7 +30,7 @@ describe('the removal notices', () => {
   it('keep the opening keys of earlier secrets across a restart', async () => {
     for (const secrets of [['old'], ['old', 'new'], ['new']]) notices.noteSecrets(secrets);
     await restart();
-    expect(notices.keys).to.deep.equal(['old', 'new'].map(openingKeyOf));
+    expect(notices.keys).to.deep.equal(['old', 'new'].map(noticeKeyOf));
   });
 
   it('take the keys of other hosts as far as there is room, and make room for a new secret', () => {
@@ -40,10 +40,10 @@ describe('the removal notices', () => {
     expect([notices.keys.length, notices.keys[0], notices.keys.at(-1)]).to.deep.equal([
       64,
       keyOf(1),
-      openingKeyOf('own'),
+      noticeKeyOf('own'),
     ]);
     notices.noteSecrets(['next']);
-    expect([notices.keys.length, ...notices.keys.slice(-2)]).to.deep.equal([64, ...['own', 'next'].map(openingKeyOf)]);
+    expect([notices.keys.length, ...notices.keys.slice(-2)]).to.deep.equal([64, ...['own', 'next'].map(noticeKeyOf)]);
   });
 
   it('keep the first notice across a restart', async () => {

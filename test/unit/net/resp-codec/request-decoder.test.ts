@@ -113,15 +113,6 @@ describe('RequestDecoder', () => {
     });
   });
 
-  it('returns the bytes after the last request', () => {
-    const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
-    decoder.append(Buffer.from('PING\r\n*1\r\n$3\r\nab'));
-    expect(decoder.next()?.kind).to.equal('command');
-    expect(decoder.rest().toString()).to.equal('*1\r\n$3\r\nab');
-    expect(decoder.next()).to.equal(null);
-    expect(decoder.rest().toString()).to.equal('*1\r\n$3\r\nab');
-  });
-
   it('preserves decoded arguments when more input arrives', () => {
     const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     const first = decoder.push(encodeCommand(['a'.repeat(300)]));

@@ -179,19 +179,18 @@ describe('resp/server', () => {
     await waitFor('a free place', async () => (await (await bed.client()).ask('PING')) === '+PONG\r\n');
   });
 
-  it('QUORATE LINK hands over the connection with the bytes that follow', async () => {
-    const taken: { socket: Socket; args: string[]; rest: string }[] = [];
+  it('QUORATE LINK hands over the connection, and runs no command that follows', async () => {
+    const taken: { socket: Socket; args: string[] }[] = [];
     await bed.restart({
       password: 'secret',
-      acceptPeer: (socket, args, rest) => void taken.push({ socket, args, rest: rest.toString() }),
+      acceptPeer: (socket, args) => void taken.push({ socket, args }),
     });
     const client = await bed.client();
-    client.write('quorate link 1 proof\r\nnot RESP\r\n');
+    client.write('quorate link 1 opening\r\nPING\r\n');
     client.socket.end();
     expect(await client.rest()).to.equal('');
     expect(taken).to.have.length(1);
-    expect(taken[0]?.args).to.deep.equal(['quorate', 'link', '1', 'proof']);
-    expect(taken[0]?.rest).to.equal('not RESP\r\n');
+    expect(taken[0]?.args).to.deep.equal(['quorate', 'link', '1', 'opening']);
     const listeners = ['data', 'error', 'drain'].map((event) => taken[0]?.socket.listenerCount(event));
     expect(listeners).to.deep.equal([0, 0, 0]);
     const other = await bed.client();

@@ -5,8 +5,6 @@ import { createAdmission, type IncomingLink } from '../../../../../src/net/peers
 
 const HOST = '127.72.2.1';
 const PEER = '127.72.2.2';
-const ARGS = ['QUORATE', 'LINK', 'greeting'];
-const REST = Buffer.from('rest');
 
 describe('peers/handshake/admission', () => {
   let server: Server;
@@ -40,7 +38,7 @@ describe('peers/handshake/admission', () => {
     const client = connect({ host: HOST, port, localAddress: from }).on('error', () => undefined);
     clients.push(client);
     const [socket] = (await accepted) as [Socket];
-    return { client, link: { socket, args: ARGS, rest: REST } };
+    return { client, link: { socket, opening: '{}' } };
   }
   async function visits(count: number, from: (n: number) => string): Promise<readonly IncomingLink[]> {
     const links: IncomingLink[] = [];
@@ -98,7 +96,7 @@ describe('peers/handshake/admission', () => {
     }
   });
 
-  it('evicts a connection with a valid greeting only in favor of another with a valid greeting', async () => {
+  it('evicts a connection that has named a valid secret only in favor of another that has', async () => {
     for (const from of [PEER, '127.72.3.1']) {
       const links = await visits(30, () => from);
       const [first, ...others] = links;

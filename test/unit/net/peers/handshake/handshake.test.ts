@@ -2,117 +2,87 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { monitorId } from '../../../../../sentinel/index.js';
 import { commonProtocol, type Protocols } from '../../../../../src/net/peers/handshake/greeting.js';
-import { createAcceptingHandshake } from '../../../../../src/net/peers/handshake/accepting.js';
-import { createDiallingHandshake } from '../../../../../src/net/peers/handshake/dialling.js';
-import type { HandshakeStep } from '../../../../../src/net/peers/handshake/handshake.js';
+import { accept, dial } from '../../../../../src/net/peers/handshake/handshake.js';
+import type { AcceptingOptions, Handshake } from '../../../../../src/net/peers/handshake/handshake.js';
+import { noticeKeyOf, pskOf } from '../../../../../src/net/peers/handshake/keys.js';
 
-const A = monitorId('10.0.0.5:26379');
-const B = monitorId('10.0.0.6:26379');
-const identity = (monitor: typeof A) => ({
-  monitor,
-  runId: 'a'.repeat(40),
-  instance: 'b'.repeat(32),
-  name: 'm',
-  version: '1',
-});
-const bytes = (args: readonly string[]) => args.map((arg) => Buffer.from(arg));
-const argsOf = (step: HandshakeStep) => bytes(step.args ?? []);
-const reasonOf = (step: HandshakeStep) => (step.kind === 'refused' ? step.refusal.reason : step.kind);
-let drawn = 0;
-const nonce = () => (drawn += 1).toString(16).padStart(64, '0');
-
+const [A, B, C] = [monitorId('10.0.0.5:26379'), monitorId('10.0.0.6:26379'), monitorId('10.0.0.7:26379')];
 const PROTOCOLS: Protocols = { oldest: 1, newest: 1, level: null };
-const plain = () => '';
-type Given = string | readonly string[] | null;
-const listOf = (given: Given): readonly string[] => [given ?? []].flat();
-const dialler = (given: Given, expected = B, self = A, protocols = PROTOCOLS) =>
-  createDiallingHandshake({
-    self: identity(self),
-    protocols,
-    secrets: listOf(given),
-    nonce: nonce(),
-    binding: plain,
-    expected,
-  });
-const acceptor = (given: Given, { isKnown = true, self = B } = {}) =>
-  createAcceptingHandshake({
-    self: identity(self),
+const NEWER: Protocols = { oldest: 2, newest: 3, level: 2 };
+
+type Changes = Partial<AcceptingOptions> & { readonly monitor?: typeof A };
+
+/** One end of a handshake. What it sends is queued: a command, or the key with which it starts TLS. */
+function endOf(begin: (options: AcceptingOptions) => Handshake, { monitor = B, ...changes }: Changes) {
+  const sent: (readonly string[] | Buffer)[] = [];
+  const handshake = begin({
+    wire: { send: (args) => void sent.push(args.map(String)), startTls: ({ key }) => void sent.push(key) },
+    self: { monitor, runId: 'a'.repeat(40), instance: 'b'.repeat(32), name: 'm', version: '1' },
     protocols: PROTOCOLS,
-    secrets: listOf(given),
-    nonce: nonce(),
-    binding: plain,
-    isKnownPeer: () => isKnown,
-    onGreeted: () => undefined,
+    secrets: ['s'],
+    refusalOf: () => null,
+    isKnownPeer: () => true,
+    keysOfRemoved: () => null,
+    onSecretNamed: () => undefined,
+    ...changes,
   });
+  let step = handshake.next();
+  return {
+    sent,
+    receive: (args: readonly string[]) =>
+      void (step = step.done ? step : handshake.next(args.map((arg) => Buffer.from(arg)))),
+    result: () => (step.done ? step.value : null),
+    outcome: () => (step.done ? ('peer' in step.value ? 'linked' : step.value.reason) : 'waiting'),
+  };
+}
 
-type Dialler = ReturnType<typeof dialler>;
-type Acceptor = ReturnType<typeof acceptor>;
+const dialler = (changes: Changes = {}) => endOf((options) => dial(options, B), { monitor: A, ...changes });
+const acceptor = (opening: string, changes: Changes = {}) => endOf((options) => accept(options, opening), changes);
+const openingOf = (from: ReturnType<typeof dialler>) => String(from.sent.shift()?.[2]);
 
-/** The acceptor's answer to the dialler's first message. */
-const greet = (from: Dialler, to: Acceptor) => to.receive(bytes(from.opening));
-const tell = (end: Dialler | Acceptor, word: string, text: string) => end.receive(bytes(['QUORATE', word, text]));
-
-/** Passes messages between both ends until the handshake ends. */
-function meet(from: Dialler, to: Acceptor): HandshakeStep {
-  const challenge = greet(from, to);
-  if (challenge.kind !== 'reply') return challenge;
-  const proof = from.receive(argsOf(challenge));
-  if (proof.kind !== 'reply') return proof;
-  const ready = to.receive(argsOf(proof));
-  return ready.kind === 'done' ? from.receive(argsOf(ready)) : ready;
+/** Passes commands between both ends, and lets TLS succeed if they have the same key. */
+function meet(ofDialler: Changes, ofAcceptor: Changes) {
+  const from = dialler(ofDialler);
+  const to = acceptor(openingOf(from), ofAcceptor);
+  const finished = new Set<typeof from>();
+  for (;;) {
+    for (const end of [from, to]) if (end.outcome() === 'linked') finished.add(end);
+    const [ours, theirs] = [from.sent[0], to.sent[0]];
+    if (Array.isArray(ours)) to.receive(from.sent.shift() as string[]);
+    else if (Array.isArray(theirs)) from.receive(to.sent.shift() as string[]);
+    else if (ours instanceof Buffer && theirs instanceof Buffer && ours.equals(theirs)) {
+      for (const end of [from, to]) {
+        end.sent.shift();
+        end.receive([]);
+      }
+    } else return { from, to, first: [...finished][0], outcomes: [from.outcome(), to.outcome()] };
+  }
 }
 
 describe('peers/handshake', () => {
-  it('ends with the same two keys at both ends, one for each direction', () => {
-    const from = dialler('s');
-    const to = acceptor('s');
-    const challenge = greet(from, to);
-    const proof = from.receive(argsOf(challenge));
-    const ready = to.receive(argsOf(proof));
-    const end = from.receive(argsOf(ready));
-    if (ready.kind !== 'done' || end.kind !== 'done') throw new Error('not agreed');
-    expect(end.agreed.peer.monitor).to.equal(B);
-    expect(ready.agreed.peer.monitor).to.equal(A);
-    expect(end.agreed.keys?.outgoing).to.deep.equal(ready.agreed.keys?.incoming);
-    expect(end.agreed.keys?.incoming).to.deep.equal(ready.agreed.keys?.outgoing);
-    expect(end.agreed.keys?.incoming).to.not.deep.equal(end.agreed.keys?.outgoing);
+  it('gives each end the identity of the other, and ends at the acceptor first', () => {
+    const { from, to, first } = meet({}, {});
+    expect(from.result()).to.nested.include({ 'peer.monitor': B, secret: 's' });
+    expect(to.result()).to.nested.include({ 'peer.monitor': A, secret: 's' });
+    expect(first).to.equal(to);
+    expect(meet({ secrets: [] }, { secrets: [] }).from.result()).to.include({ secret: null });
   });
 
-  it('sends the dialler nothing that depends on the secret before the dialler has proved that it knows it', () => {
-    const from = dialler('s');
-    const challenge = greet(from, acceptor('s'));
-    expect(Object.keys(JSON.parse(challenge.args?.[2] ?? '')).toSorted()).to.deep.equal(
-      ['chosen', 'instance', 'monitor', 'name', 'nonce', 'peer', 'protocols', 'runId', 'version'].toSorted(),
-    );
+  it('tells a dialler without a valid secret only that, and starts no TLS', () => {
+    let isNamed = false;
+    const to = acceptor(openingOf(dialler({ secrets: ['other'] })), { onSecretNamed: () => void (isNamed = true) });
+    expect([to.sent, isNamed]).to.deep.equal([[['QUORATE', 'REFUSED', 'wrong-secret']], false]);
   });
 
-  it('refuses a dialler without a valid secret at its first message', () => {
-    const opening = JSON.parse(dialler('s').opening[2] ?? '') as Record<string, unknown>;
-    const say = (change: object) => tell(acceptor('s'), 'LINK', JSON.stringify({ ...opening, ...change }));
-    expect(reasonOf(say({}))).to.equal('reply');
-    expect(reasonOf(say({ proofs: ['c'.repeat(64)] }))).to.equal('wrong-secret');
-    for (const field of ['name', 'version', 'nonce', 'runId', 'instance']) {
-      const changed = String(opening[field]).replace(/^./, (digit) => (digit === 'a' ? 'b' : 'a'));
-      expect(reasonOf(say({ [field]: changed })), field).to.equal('wrong-secret');
-    }
+  it('accepts the name of a secret only from the monitor that it was made for', () => {
+    expect(acceptor(openingOf(dialler()).replace(A, '10.0.0.4:26379')).outcome()).to.equal('wrong-secret');
+    expect(acceptor(openingOf(dialler()).replace(B, C), { monitor: C }).outcome()).to.equal('wrong-secret');
   });
 
-  it('covers the protocols and the level of both ends with the proofs', () => {
-    const altered = (text: string | undefined, change: object) =>
-      JSON.stringify({ ...JSON.parse(text ?? ''), protocols: { ...PROTOCOLS, ...change } });
-    for (const change of [{ oldest: 0 }, { newest: 2 }, { level: 1 }]) {
-      const [from, to] = [dialler('s'), acceptor('s')];
-      const opening = bytes(['QUORATE', 'LINK', altered(from.opening[2], change)]);
-      expect(reasonOf(acceptor('s').receive(opening))).to.equal('wrong-secret');
-      const challenge = altered(greet(from, to).args?.[2], change);
-      const proof = tell(from, 'CHALLENGE', challenge);
-      expect(reasonOf(to.receive(argsOf(proof)))).to.equal('wrong-secret');
-    }
-  });
-
-  it('tells its version to no dialler without the secret', () => {
-    const refusal = meet(dialler('other', B, A, { oldest: 2, newest: 2, level: 2 }), acceptor('s'));
-    expect(JSON.parse(refusal.args?.[2] ?? '')).to.deep.equal({ reason: 'wrong-secret' });
+  it('has another key for each direction, pair of monitors and list of secrets', () => {
+    const changes = [{}, { from: B, to: A }, { from: C }, { to: C }, { keyIds: ['1'] }];
+    const keys = changes.map((change) => pskOf('s', { from: A, to: B, keyIds: [], ...change }).toString('hex'));
+    expect(new Set(keys).size).to.equal(changes.length);
   });
 
   it('chooses the highest common protocol, if both ends support the level of the cluster', () => {
@@ -132,96 +102,97 @@ describe('peers/handshake', () => {
   });
 
   it('selects the first secret of the dialler that the acceptor also knows', () => {
-    for (const [ours, theirs, common] of [
+    for (const [ours, theirs, secret] of [
       [['new', 'old'], ['old'], 'old'],
       [['old'], ['new', 'old'], 'old'],
       [['new', 'old'], ['old', 'new'], 'new'],
       [['new', 'old'], ['old', 'older'], 'old'],
     ] as const) {
-      const end = meet(dialler(ours), acceptor(theirs));
-      expect(end.kind === 'done' && end.agreed.secret).to.equal(common);
-    }
-    expect(reasonOf(meet(dialler(['new']), acceptor(['old'])))).to.equal('wrong-secret');
-  });
-
-  it('makes the dialler refuse its own reflected proof', () => {
-    const from = dialler('s');
-    const proof = from.receive(argsOf(greet(from, acceptor('s'))));
-    const reflected = bytes(['QUORATE', 'READY', proof.args?.[2] ?? '']);
-    expect(reasonOf(from.receive(reflected))).to.equal('wrong-secret');
-  });
-
-  it('makes the acceptor refuse an empty proof and a proof of another length', () => {
-    for (const wrong of ['', 'ab', 'z'.repeat(64), 'é'.repeat(64)]) {
-      const to = acceptor('s');
-      greet(dialler('s'), to);
-      expect(reasonOf(tell(to, 'PROOF', wrong))).to.equal('wrong-secret');
+      const { from, to } = meet({ secrets: ours }, { secrets: theirs });
+      for (const end of [from, to]) expect(end.result()).to.include({ secret });
     }
   });
 
-  it('makes the dialler refuse an empty READY when it has a secret', () => {
-    const from = dialler('s');
-    from.receive(argsOf(greet(from, acceptor('s'))));
-    expect(reasonOf(tell(from, 'READY', ''))).to.equal('wrong-secret');
-  });
-
-  it('makes the dialler refuse a monitor other than the one it dialled', () => {
-    const C = monitorId('10.0.0.7:26379');
-    const from = dialler(null);
-    const greeting = JSON.parse(greet(from, acceptor(null)).args?.[2] ?? '');
-    for (const lie of [{ monitor: C }, { peer: C }]) {
-      const step = tell(dialler(null), 'CHALLENGE', JSON.stringify({ ...greeting, ...lie }));
-      expect(reasonOf(step)).to.equal('other-monitor');
-    }
-  });
-
-  it('makes the dialler refuse a monitor that claims to have no secret', () => {
-    const from = dialler('s');
-    const greeting = JSON.parse(greet(from, acceptor('s')).args?.[2] ?? '');
-    const challenge = JSON.stringify({ ...greeting, chosen: null });
-    expect(reasonOf(tell(from, 'CHALLENGE', challenge))).to.equal('secret-missing-there');
-  });
-
-  it('reports any other reply as "not a Quorate monitor"', () => {
-    const step = dialler(null).receive(bytes(['-ERR', 'unknown', 'command']));
-    expect(step).to.deep.include({ kind: 'refused', args: null });
-    expect(reasonOf(step)).to.equal('not-quorate');
-  });
-
-  const REFUSED: readonly [string, () => HandshakeStep, string][] = [
-    ['an unknown monitor', () => greet(dialler(null), acceptor(null, { isKnown: false })), 'unknown-here'],
-    ['a monitor that expects a different peer', () => greet(dialler(null, A, A), acceptor(null)), 'meant-for-another'],
-    ['a monitor with a larger id', () => greet(dialler(null, A, B), acceptor(null, { self: A })), 'wrong-direction'],
-    ['a monitor with the same id', () => greet(dialler(null, B, B), acceptor(null)), 'wrong-direction'],
-    ['a secret that it does not know', () => greet(dialler('s'), acceptor(null)), 'secret-missing-here'],
-    ['a missing secret', () => greet(dialler(null), acceptor('s')), 'secret-missing-there'],
-    ['a proof before the greeting', () => tell(acceptor('s'), 'PROOF', ''), 'malformed'],
-    ['a greeting that is not JSON', () => tell(acceptor(null), 'LINK', '{'), 'malformed'],
-    ['a greeting without fields', () => tell(acceptor(null), 'LINK', '{}'), 'malformed'],
+  const removed = { secrets: ['new'], keysOfRemoved: () => ['older', 's', 'new'].map(noticeKeyOf) };
+  const replaced = { refusalOf: () => 'replaced-there' as const };
+  const REFUSED: readonly [string, Changes, Changes, readonly string[]][] = [
+    ['another secret', {}, { secrets: ['other'] }, ['wrong-secret', 'wrong-secret']],
+    ['an acceptor without a secret', {}, { secrets: [] }, ['secret-missing-there', 'secret-missing-here']],
+    ['a dialler without a secret', { secrets: [] }, {}, ['secret-missing-here', 'secret-missing-there']],
+    ['an unknown dialler', {}, { isKnownPeer: () => false }, ['unknown-there', 'unknown-here']],
+    ['another monitor at the address', {}, { monitor: C }, ['other-monitor', 'meant-for-another']],
+    ['a dialler with a higher ID', { monitor: C }, {}, ['wrong-direction', 'wrong-direction']],
+    ['a dialler with the same ID', { monitor: B }, {}, ['wrong-direction', 'wrong-direction']],
+    ['another version', { protocols: NEWER }, {}, ['other-protocol', 'other-protocol']],
+    ['a replaced dialler', {}, replaced, ['replaced-here', 'replaced-there']],
+    ['a replaced acceptor', replaced, {}, ['replaced-there', 'replaced-here']],
+    ['a removed host with an earlier secret', {}, removed, ['removed-here', 'removed-there']],
+    ['a removed host without a secret', { secrets: [] }, removed, ['removed-here', 'removed-there']],
     [
-      'another version',
-      () => meet(dialler(null, B, A, { oldest: 2, newest: 3, level: null }), acceptor(null)),
-      'other-protocol',
+      'a removed host with an older version',
+      { secrets: ['new'] },
+      { ...removed, protocols: NEWER },
+      ['removed-here', 'removed-there'],
     ],
-    ['a refusal', () => tell(acceptor(null), 'REFUSED', '{}'), 'malformed'],
+    ['a removed host with an unknown secret', { secrets: ['other'] }, removed, ['wrong-secret', 'wrong-secret']],
   ];
-  for (const [what, attempt, reason] of REFUSED) {
-    it(`makes the acceptor refuse ${what}`, () => {
-      expect(reasonOf(attempt())).to.equal(reason);
+  for (const [what, ofDialler, ofAcceptor, outcomes] of REFUSED) {
+    it(`tells both ends of ${what}`, () => {
+      expect(meet(ofDialler, ofAcceptor).outcomes).to.deep.equal(outcomes);
     });
   }
 
-  it('never throws, and never succeeds with random arguments', () => {
-    const word = fc.oneof(
-      fc.string(),
-      fc.json(),
-      fc.constantFrom('QUORATE', 'LINK', 'PROOF', 'CHALLENGE', 'READY', 'REFUSED'),
-    );
+  it('gives each end the build of the other if the versions do not match', () => {
+    const { from, to } = meet({ protocols: NEWER }, {});
+    expect(from.result()).to.deep.nested.include({ 'build.protocols': PROTOCOLS });
+    expect(to.result()).to.deep.nested.include({ 'build.protocols': NEWER });
+  });
+
+  it('believes no removal, replacement or success before TLS', () => {
+    const withoutSecret = JSON.parse(openingOf(dialler({ secrets: [] }))).keyIds[0];
+    for (const answer of [
+      ['REFUSED', 'removed-here'],
+      ['REFUSED', 'replaced-here'],
+      ['READY', ''],
+      ['REMOVED', withoutSecret],
+      ['STARTTLS', withoutSecret],
+    ]) {
+      const from = dialler();
+      from.receive(['QUORATE', ...answer]);
+      expect(from.outcome(), answer.join()).to.equal('malformed');
+    }
+  });
+
+  it('believes a notice only once TLS has succeeded with the notice key', () => {
+    const from = dialler();
+    const opening = JSON.parse(openingOf(from));
+    from.receive(['QUORATE', 'REMOVED', opening.keyIds[0]]);
+    expect([from.outcome(), from.sent]).to.deep.equal(['waiting', [pskOf(noticeKeyOf('s'), opening)]]);
+  });
+
+  it('reports any other reply as "not a Quorate monitor"', () => {
+    const from = dialler();
+    from.receive(['-ERR', 'unknown', 'command']);
+    expect(from.outcome()).to.equal('not-quorate');
+  });
+
+  it('refuses a malformed opening', () => {
+    for (const text of ['{', '{}', '']) expect(acceptor(text).outcome()).to.equal('malformed');
+  });
+
+  it('never throws, and never succeeds with random arguments, even in TLS', () => {
+    const words = fc.constantFrom('QUORATE', 'LINK', 'STARTTLS', 'REMOVED', 'HELLO', 'READY', 'REFUSED');
+    const word = fc.oneof(fc.string(), fc.json(), words);
+    const command = fc.oneof(fc.array(word, { maxLength: 4 }), fc.tuple(fc.constant('QUORATE'), words, word));
     fc.assert(
-      fc.property(fc.array(fc.array(word, { maxLength: 4 }), { maxLength: 4 }), (commands) => {
-        const ends = [dialler('s'), acceptor('s')];
-        for (const end of ends)
-          for (const command of commands) expect(end.receive(bytes(command)).kind).to.not.equal('done');
+      fc.property(word, fc.array(command, { maxLength: 4 }), (text, commands) => {
+        const secured = dialler();
+        const opening = openingOf(secured);
+        secured.receive(['QUORATE', 'STARTTLS', JSON.parse(opening).keyIds[0]]);
+        for (const end of [dialler(), secured, acceptor(text), acceptor(opening)]) {
+          for (const args of commands) end.receive(args);
+          expect(end.outcome()).to.not.equal('linked');
+        }
       }),
     );
   });
