@@ -40,7 +40,7 @@ monitor:
   # Written by ts join, so that the other hosts add this one to their files.
   #admission: "10.0.0.6:26379,10.0.0.6:6379 SIGNATURE"
 
-  # TLS for clients of both ports and between monitors: docs/guides/tls.md
+  # TLS for clients of both ports: docs/guides/tls.md
   #tls:
     #cert_file: /etc/quorate/monitor.pem
     #key_file: /etc/quorate/monitor.key

@@ -82,7 +82,7 @@ const monitorTls = z.strictObject({
   plaintext: withDefault(
     oneOf('refuse', 'accept'),
     'refuse',
-    'Whether to accept clients and peers without TLS. `ts setup` writes `accept`, so that existing clients keep working.',
+    'Whether to accept clients without TLS. `ts setup` writes `accept`, so that existing clients keep working.',
   ),
 });
 
