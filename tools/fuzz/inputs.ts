@@ -10,10 +10,16 @@ export interface Payload {
   readonly inputs: number;
 }
 
+export interface Credentials {
+  readonly password: string;
+  /** The argument of a `QUORATE LINK` that the monitor answers by starting TLS. */
+  readonly opening: string;
+}
+
 /** Several inputs that leave the connection open, followed by one that may make the monitor close it. */
-export function drawPayload(random: Random, password: string): Payload {
+export function drawPayload(random: Random, { password, opening }: Credentials): Payload {
   const port = random.roll(4) === 0 ? 'HTTP' : 'RESP';
-  const [usual, last] = port === 'RESP' ? [RESP_INPUTS, RESP_ENDS] : [HTTP_INPUTS, HTTP_ENDS];
+  const [usual, last] = port === 'RESP' ? [RESP_INPUTS, [...RESP_ENDS, link(opening)]] : [HTTP_INPUTS, HTTP_ENDS];
   const begun = Array.from({ length: random.roll(port === 'RESP' ? 40 : 8) }, () => pick(random, usual)(random));
   // Authenticated clients have more commands and different limits.
   const login = port === 'RESP' && random.roll(10) === 0 ? [encodeCommand(['AUTH', password])] : [];
@@ -40,18 +46,15 @@ const typed: Draw = (random) =>
 const noise: Draw = (random) => Buffer.from(Array.from({ length: random.roll(200) }, () => random.roll(256)));
 const strangeLength: Draw = (random) =>
   Buffer.from(`*${number(random)}\r\n$${number(random)}\r\n${'x'.repeat(random.roll(5000))}`);
-const link: Draw = (random) =>
-  mutated(
-    encodeCommand([
-      'QUORATE',
-      'LINK',
-      `{"from":"10.0.0.9:26379","to":"127.0.0.5:26379","keyIds":["${'0'.repeat(64)}"]}`,
-    ]),
-    random,
-  );
+const link =
+  (opening: string): Draw =>
+  (random) => {
+    const bytes = encodeCommand(['QUORATE', 'LINK', opening]);
+    return random.roll(2) === 0 ? mutated(bytes, random) : Buffer.concat([bytes, noise(random)]);
+  };
 
 const RESP_INPUTS = [command, command, command, typed];
-const RESP_ENDS = [(random: Random) => mutated(command(random), random), noise, strangeLength, link, command];
+const RESP_ENDS = [(random: Random) => mutated(command(random), random), noise, strangeLength, command];
 
 const METHODS = ['GET', 'GET', 'PUT', 'POST', 'DELETE', 'OPTIONS', 'CONNECT'];
 const PATHS = [

@@ -2,15 +2,14 @@
 
 import { connect } from 'node:net';
 import { randomOf } from '../random.js';
-import { drawPayload, type Payload } from './inputs.js';
+import { drawPayload, type Credentials, type Payload } from './inputs.js';
 
 /** Passed as JSON in the only argument. */
-export interface SenderPlan {
+export interface SenderPlan extends Credentials {
   readonly seed: number;
   readonly inputs: number;
   readonly address: string;
   readonly ports: Readonly<Record<Payload['port'], number>>;
-  readonly password: string;
 }
 
 /** Inputs sent to each port. Printed every second and on exit. */
@@ -34,7 +33,7 @@ report();
 
 async function work(): Promise<void> {
   while (sent.RESP + sent.HTTP < plan.inputs) {
-    const payload = drawPayload(random, plan.password);
+    const payload = drawPayload(random, plan);
     sent[payload.port] += payload.inputs;
     await send(payload, `127.71.50.${1 + random.roll(SENDERS)}`);
   }

@@ -3,10 +3,12 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { monitorId } from '../../sentinel/index.js';
+import { keyIdOf, noticeKeyOf } from '../../src/net/peers/handshake/keys.js';
 import { PORTS } from '../local-hosts/free-ports.js';
 import { longestGapMs } from '../local-hosts/writer/write-log.js';
 import { systemTimers as timers, pause } from '../../src/platform/timers.js';
-import { Bed, PASSWORD } from '../../test/kit/process/bed.js';
+import { Bed, PASSWORD, SECRET } from '../../test/kit/process/bed.js';
 import { askRedis } from '../local-hosts/redis-client.js';
 import { residentMb } from '../bench/process-usage.js';
 import type { SenderPlan, Sent } from './sender.js';
@@ -31,7 +33,9 @@ export async function tryFuzz(plan: Pick<FuzzPlan, 'seed' | 'inputs' | 'onProgre
     const pid = monitor.pid();
     const address = bed.address(1);
     const ports = { RESP: PORTS.resp, HTTP: PORTS.http };
-    const figures = await runFuzz({ ...plan, address, ports, pid, password: PASSWORD });
+    const ends = { from: monitorId('10.0.0.9:26379'), to: monitorId(`${address}:${PORTS.resp}`) };
+    const opening = JSON.stringify({ ...ends, keyIds: [keyIdOf(noticeKeyOf(SECRET), ends)] });
+    const figures = await runFuzz({ ...plan, address, ports, pid, password: PASSWORD, opening });
     await bed.redis(1, 'SET', 'after', 'all');
     const gapMs = longestGapMs(writer.log, { fromMs, toMs: timers.nowMs() });
     const errors = bed

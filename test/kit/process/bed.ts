@@ -13,6 +13,7 @@ import { GROUP, Site } from './site.js';
 
 /** The password for RESP commands that change something. */
 export const PASSWORD = 'of the operator';
+export const SECRET = 'correct horse battery';
 
 export class Bed extends Site {
   readonly #writers: Writer[] = [];
@@ -20,7 +21,7 @@ export class Bed extends Site {
   /** Without a secret, any program on this machine can make changes over HTTP. */
   async start({ hasSecret = false, group = {} } = {}): Promise<void> {
     const secretFile = join(this.dir, 'secret');
-    writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
+    writeFileSync(secretFile, SECRET, { mode: 0o600 });
     await this.startServers({ args: [MANAGED] });
     const monitor = { password: PASSWORD, ...(hasSecret ? { secret_file: secretFile } : {}) };
     await this.startMonitors({ monitor, group }, ['--allow-simulated-failures']);

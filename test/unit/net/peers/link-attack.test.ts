@@ -60,6 +60,25 @@ describe('peers/links under attack', () => {
     expect([acceptor.logged[0]?.fields['reason'], acceptor.events]).to.deep.equal(['tls-failed', []]);
   });
 
+  it('link after a program that can name the secret has abandoned TLS in every way', async () => {
+    const acceptor = await start('127.0.66.2');
+    type Attacker = Awaited<ReturnType<typeof openLink>>;
+    const ways: readonly ((attacker: Attacker) => unknown)[] = [
+      () => 'stays until it is evicted',
+      ({ socket }) => socket.write(Buffer.of(22, 3, 1, 2, 0, 1)),
+      ({ socket }) => socket.write(Buffer.alloc(20_000, 22)),
+      ({ socket }) => socket.end(),
+      ({ socket }) => socket.resetAndDestroy(),
+      ({ startTls }) => startTls('a guess').catch(String),
+      ({ socket, startTls }) => [startTls().catch(String), setImmediate(() => socket.destroy())],
+    ];
+    for (let round = 0; round < 10; round += 1)
+      for (const abandon of ways) await abandon(await openLink(acceptor, IMPERSONATED, SECRET));
+    await waitFor('eight at most', () => acceptor.accepted.filter(({ destroyed }) => !destroyed).length <= 8);
+    await linkUp(await start('127.0.66.1'), acceptor);
+    expect(acceptor.events).to.have.length(1);
+  });
+
   it('ignore commands that were injected before TLS, in either direction', async () => {
     const injected = Buffer.concat([
       encodeCommand(['QUORATE', 'HELLO', JSON.stringify(GREETING)]),
