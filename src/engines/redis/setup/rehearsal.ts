@@ -4,7 +4,8 @@
 
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { chown, mkdtemp, open, readFile, readlink, rm } from 'node:fs/promises';
+import { closeSync, openSync } from 'node:fs';
+import { chown, mkdtemp, readFile, readlink, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
@@ -122,9 +123,10 @@ async function run(lines: readonly string[], { pid, dir, scratch, needs }: Stage
   const hasTls = lines.some((line) => /^\s*tls-port\s/i.test(line));
   const env = { PATH: '/usr/local/bin:/usr/bin:/bin' };
   // The server may have its own /tmp, so it gets the directory for its socket as a descriptor.
-  const directory = await open(scratch);
+  const directory = openSync(scratch, 'r');
   const words = ['-e', LAUNCHER, program, root, dir, uid, gid, groups, ...needs];
-  const child = spawn('perl', words, { env, stdio: ['pipe', 'pipe', 'pipe', directory.fd] });
+  const child = spawn('perl', words, { env, stdio: ['pipe', 'pipe', 'pipe', directory] });
+  closeSync(directory);
   let output = '';
   const collect = (chunk: Buffer): void => {
     output = `${output}${String(chunk)}`.slice(-MAX_OUTPUT_CHARS);
@@ -135,7 +137,7 @@ async function run(lines: readonly string[], { pid, dir, scratch, needs }: Stage
   // A program that was built without TLS does not know that directive.
   const text = [...lines, ...(hasTls ? ['tls-port 0'] : []), ''].join('\n');
   child.stdin?.on('error', () => undefined).end(text, 'latin1');
-  await new Promise((done, fail) => child.on('close', done).on('error', fail)).finally(() => directory.close());
+  await new Promise((done, fail) => child.on('close', done).on('error', fail));
   return output;
 }
 
