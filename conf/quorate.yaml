@@ -248,6 +248,7 @@ groups:
       #cert_file: /etc/quorate/monitor.pem
       #key_file: /etc/quorate/monitor.key
       #verify: true
+      #managed: false                  # ts setup --tls sets it: root renews the server's certificate
 
   # A PostgreSQL group: docs/guides/postgresql.md. Requires auth and postgres; the keys above also apply.
   #- name: orders

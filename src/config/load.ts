@@ -9,7 +9,7 @@ import { crossIssues } from './checks/cross-checks.js';
 import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-address.js';
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
 import { MEMBERS_FILE_KEY, membersFileOf, withMembersFile } from './file/members-file.js';
-import { withRotations } from './file/password-file.js';
+import { withCurrentAuthorities, withRotations } from './file/live-files.js';
 import { mappingAt, pathText, valueAt, type Mapping } from './file/path.js';
 import { configSchema } from './file/schema.js';
 import { resolveConfig, type ExternalValues } from './resolve.js';
@@ -72,15 +72,20 @@ export function loadHostFile(text: string, file: string, context: HostContext): 
   const external = { hostName: context.hostName, texts: referenced.texts, warnings };
   const config = resolveConfig(parsed.data, external);
   const readKeyring = () => context.readReferencedFile(keyringFile(config)).text;
+  const live = (path: string) => ({
+    path: resolve(dirname(file), path),
+    read: () => context.readReferencedFile(path).text,
+  });
   const groups = config.groups.map((group, index) => {
-    const path = parsed.data.groups[index]?.auth?.password_file;
-    if (path === undefined || group.auth === null) return group;
-    const auth = withRotations(group.auth, {
-      group: group.name,
-      file: { path: resolve(dirname(file), path), read: () => context.readReferencedFile(path).text },
-      readKeyring,
-    });
-    return { ...group, auth };
+    const entry = parsed.data.groups[index];
+    const [passwordFile, caFile] = [entry?.auth?.password_file, entry?.tls?.managed === true && entry.tls.ca_file];
+    const { name, auth, tls } = group;
+    return {
+      ...group,
+      ...(auth &&
+        passwordFile && { auth: withRotations(auth, { group: name, file: live(passwordFile), readKeyring }) }),
+      ...(tls && caFile && { tls: withCurrentAuthorities(tls, live(caFile)) }),
+    };
   });
   return {
     path: file,

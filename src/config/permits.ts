@@ -86,6 +86,11 @@ export function isCreatedBefore(authorityCert: string, unixMs: number): boolean 
   return Date.parse(new X509Certificate(authorityCert).validTo) - AUTHORITY_DAYS * 86_400_000 + 1000 <= unixMs;
 }
 
+/** Whether the `ca_file` of a managed group has yet to follow a rotation of the authority. */
+export function trustsOtherAuthority(file: HostFile): boolean {
+  return file.config.groups.some(({ tls }) => tls?.managedCaFile !== undefined && tls.ca !== authorityOf(file));
+}
+
 /** `text` is what root on each host needs in order to install the authority with this certificate. */
 export function successionRight(cert: string, text: string): string {
   return `${SUCCESSION}${authorityId(cert)} ${Buffer.from(text).toString('base64url')}`;

@@ -57,7 +57,7 @@ function findingsOf(
   }
 }
 
-function isValidFor(certificate: X509Certificate, host: string): boolean {
+export function isValidFor(certificate: X509Certificate, host: string): boolean {
   return (isHostName(host) ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
 }
 
@@ -81,7 +81,7 @@ export function certificateWarnings(cert: string, nowUnixMs: number, key = 'moni
 
 /** When the last certificate of a PEM file expires, since a bundle may keep superseded ones. Null if it has none. */
 export function lastEndMs(pem: string): number | null {
-  const ends = (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).flatMap((each) => {
+  const ends = splitCertificates(pem).flatMap((each) => {
     try {
       return Date.parse(new X509Certificate(each).validTo);
     } catch {
@@ -90,6 +90,11 @@ export function lastEndMs(pem: string): number | null {
     }
   });
   return ends.length === 0 ? null : Math.max(...ends);
+}
+
+/** The certificates of a PEM file, each with a final newline. */
+export function splitCertificates(pem: string): readonly string[] {
+  return (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((each) => `${each}\n`);
 }
 
 /** `has expired` or `expires in 5 days`; null if there is time enough. */

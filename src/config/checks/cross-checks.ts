@@ -5,7 +5,7 @@ import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
 import { endpoint, hostAddress } from '../../platform/values/address.js';
 import { virtualAddressIssues } from './virtual-address-checks.js';
 import type { Issue } from '../file/problem.js';
-import { pathText, valueAt, type Path } from '../file/path.js';
+import { mappingAt, pathText, valueAt, type Path } from '../file/path.js';
 import { duration } from '../../platform/values/quantity.js';
 import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { receiverIssues } from './receiver-checks.js';
@@ -170,6 +170,7 @@ function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly
     ...watchedIssues(data, group),
     ...authIssues(data, [...group, 'auth']),
     ...tlsIssues(data, [...group, 'tls']),
+    ...managedTlsIssues(data, [...group, 'tls']),
   ];
 }
 
@@ -279,6 +280,15 @@ function tlsIssues(data: unknown, tls: Path): Issue[] {
   if (hasCert === hasKey) return [];
   const other = hasCert ? 'key_file' : 'cert_file';
   return [{ path: hasCert ? cert : key, problem: `requires ${other}`, hint: `add ${other}, or omit both` }];
+}
+
+/** Root overwrites the `ca_file` of such a group. */
+function managedTlsIssues(data: unknown, tls: Path): Issue[] {
+  const [caFile, ofMonitor] = [valueAt(data, [...tls, 'ca_file']), mappingAt(data, ['monitor', 'tls'])];
+  const isComplete = ofMonitor['ca_key_file'] !== undefined && caFile !== undefined && caFile !== ofMonitor['ca_file'];
+  if (valueAt(data, [...tls, 'managed']) !== true || isComplete) return [];
+  const problem = "requires monitor.tls.ca_key_file, and a ca_file other than the monitor's";
+  return [{ path: [...tls, 'managed'], problem, hint: 'omit it, or let ts setup --tls write these keys' }];
 }
 
 interface Entry {

@@ -5,7 +5,7 @@ import { likelyEngine } from '../../engines/registry.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { crossIssues } from '../checks/cross-checks.js';
 import type { GroupConfig, MonitorConfig, ReceiverConfig } from '../config.js';
-import { withRotations } from '../file/password-file.js';
+import { withRotations } from '../file/live-files.js';
 import { mappingAt, type Mapping } from '../file/path.js';
 import { describeIssue, fromSchema, type Issue } from '../file/problem.js';
 import { configSchema, type ConfigTree } from '../file/schema.js';

@@ -62,6 +62,11 @@ const tls = z.strictObject({
   cert_file: optional(path, 'none', 'Client certificate (PEM); requires `key_file`.'),
   key_file: optional(path, 'none', 'Private key (PEM) for `cert_file`.'),
   verify: withDefault(flag, true, "Whether a server's certificate must be valid for its address."),
+  managed: withDefault(
+    flag,
+    false,
+    "Whether root renews the local server's certificate from the cluster's authority, and keeps `ca_file` current. `ts setup --tls` sets it.",
+  ),
 });
 
 const monitorTls = z.strictObject({

@@ -159,6 +159,11 @@ export interface Tls {
   readonly cert: string | null;
   readonly key: string | null;
   readonly isVerified: boolean;
+  /**
+   * With `tls.managed`, the absolute path of `ca_file`, which root replaces when the authority is rotated. Each access to
+   * `ca` then reads that file: take the value at each connection, and do not copy this object.
+   */
+  readonly managedCaFile?: string;
 }
 
 export interface VerifyRequest extends Resolving {

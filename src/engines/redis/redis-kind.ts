@@ -5,6 +5,7 @@ import { wholeSeconds } from '../../platform/values/quantity.js';
 import { text } from '../../platform/values/word.js';
 import type { LedKind } from '../contract/engine-kind.js';
 import { renamedCommand } from './connection/renamed.js';
+import { redisTlsOf } from './connection/socket.js';
 import { createRedisEngine } from './engine.js';
 import { IdentityCheck } from '../contract/identity-check.js';
 
@@ -49,7 +50,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   open: ({ auth, tls, engineKeys, servers, isWatched = true, isWatchdogOff = false, ...addresses }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
-      tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
+      tls: tls && redisTlsOf(tls),
       renamed: engineKeys.renamed_commands,
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
       identities: new IdentityCheck(caller, servers),

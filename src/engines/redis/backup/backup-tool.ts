@@ -13,7 +13,7 @@ import type { ServerAccess } from '../../contract/engine-kind.js';
 import type { BackupTool, BackupToolOptions, JobControl } from '../../contract/jobs.js';
 import type { RenamedCommands } from '../connection/renamed.js';
 import { settingOf } from '../connection/reply.js';
-import { prepareTls } from '../connection/socket.js';
+import { prepareTls, redisTlsOf } from '../connection/socket.js';
 import { FULL_SYNC } from '../session/full-sync.js';
 import { copyData, syncContextOf, type SyncContext } from '../copy/copy-diverged-writes.js';
 import { openReplicationSocket } from '../copy/replication-socket.js';
@@ -32,7 +32,7 @@ export function redisBackupTool({ auth, tls, engineKeys }: Settings, options: Ba
   const accessTo = (server: ServerId): SessionOptions => ({
     address: { ...splitAddress(server), resolver },
     auth: auth ?? { user: null, password: null },
-    tls: tls && prepareTls({ ...tls, rejectUnauthorized: tls.isVerified }),
+    tls: tls && prepareTls(redisTlsOf(tls)),
     renamed: engineKeys.renamed_commands,
     clientName: 'quorate-backup',
     hasLeases: true,

@@ -3,6 +3,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { targetOf, type Endpoint } from '../../../platform/endpoint/resolver.js';
+import type { Tls } from '../../contract/engine-kind.js';
 
 /** `ca`, `cert` and `key` are PEM strings. */
 export interface RedisTls {
@@ -14,7 +15,7 @@ export interface RedisTls {
   readonly servername?: string;
 }
 
-/** Parsed once and shared by all connections. */
+/** Shared by all connections, and parsed again only if `ca` has changed. */
 export interface PreparedTls {
   readonly secureContext: SecureContext;
   readonly rejectUnauthorized: boolean;
@@ -23,15 +24,33 @@ export interface PreparedTls {
 
 /** Throws on invalid PEM. */
 export function prepareTls(tls: RedisTls): PreparedTls {
-  const secureContext = createSecureContext({
-    ca: tls.ca ?? undefined,
-    cert: tls.cert ?? undefined,
-    key: tls.key ?? undefined,
+  const { cert, key, rejectUnauthorized, servername } = tls;
+  const parse = (ca: string | null) => ({
+    ca,
+    context: createSecureContext({ ca: ca ?? undefined, cert: cert ?? undefined, key: key ?? undefined }),
   });
-  const { rejectUnauthorized, servername } = tls;
-  return servername === undefined
-    ? { secureContext, rejectUnauthorized }
-    : { secureContext, rejectUnauthorized, servername };
+  let parsed = parse(tls.ca);
+  return {
+    get secureContext() {
+      const { ca } = tls;
+      if (ca !== parsed.ca) parsed = parse(ca);
+      return parsed.context;
+    },
+    rejectUnauthorized,
+    ...(servername !== undefined && { servername }),
+  };
+}
+
+/** Follows the changes of a group's `ca`. */
+export function redisTlsOf(tls: Tls): RedisTls {
+  return {
+    get ca() {
+      return tls.ca;
+    },
+    cert: tls.cert,
+    key: tls.key,
+    rejectUnauthorized: tls.isVerified,
+  };
 }
 
 /** A socket that is connecting. `connected` resolves with null when it is open, or with the error. */

@@ -72,7 +72,7 @@ function featuresOf(site: Site, setting: Setting): readonly string[] {
   ];
 }
 
-function tlsFeaturesOf({ dataDir, virtualAddresses }: Site, setting: Setting): readonly string[] {
+function tlsFeaturesOf({ dataDir, virtualAddresses, login }: Site, setting: Setting): readonly string[] {
   const read = (name: string) => certificatesIn(readOrEmpty(resolve(dataDir, setting(name))));
   const [[own], authorities] = [read('ssl_cert_file'), read('ssl_ca_file')];
   const oldest = TLS_VERSIONS.findIndex(
@@ -81,8 +81,9 @@ function tlsFeaturesOf({ dataDir, virtualAddresses }: Site, setting: Setting): r
   const covers = (address: string): boolean =>
     own?.checkIP(address) !== undefined || own?.subject.split('\n').includes(`CN=${address}`) === true;
   // Clients cannot verify a self-signed certificate on several hosts, such as Debian's. An authority renames its
-  // intermediate certificates more often than itself.
-  const issuer = own?.issuer === own?.subject ? undefined : own?.issuer.split('\n');
+  // intermediate certificates more often than itself. The cluster's authority vouches for its successor.
+  const isManaged = login.tls?.managedCaFile !== undefined;
+  const issuer = isManaged || own?.issuer === own?.subject ? undefined : own?.issuer.split('\n');
   const authority = issuer?.find((part) => part.startsWith('O=')) ?? issuer?.join(', ');
   const isCurrent = Date.parse(own?.validTo ?? '') > Date.now();
   return [

@@ -1,12 +1,17 @@
-// Keeps a group's password current, so that a changed `password_file` or a rotation takes effect without a restart.
+// Keeps a group's password and its managed authorities current, so that a change takes effect without a restart.
 
-import type { Auth } from '../../engines/contract/engine-kind.js';
+import type { Auth, Tls } from '../../engines/contract/engine-kind.js';
 import { entryOf, parseKeyring, valuesInForce, type Keyring } from '../../store/keyring.js';
+
+interface LiveFile {
+  readonly path: string;
+  readonly read: () => string;
+}
 
 export interface PasswordSource {
   readonly group: string;
   /** Absent if the cluster holds the password. */
-  readonly file?: { readonly path: string; readonly read: () => string };
+  readonly file?: LiveFile;
   readonly readKeyring: () => string;
 }
 
@@ -30,6 +35,19 @@ export function withRotations({ user, password }: Auth, source: PasswordSource):
     },
     get passwords() {
       return passwords();
+    },
+  };
+}
+
+/** Each access to `ca` reads the file. While that is unreadable or empty, its last content is kept. */
+export function withCurrentAuthorities(tls: Tls, file: LiveFile): Tls {
+  let { ca } = tls;
+  return {
+    ...tls,
+    managedCaFile: file.path,
+    get ca() {
+      const text = orEmpty(file.read);
+      return (ca = text === '' ? ca : `${text}\n`);
     },
   };
 }
