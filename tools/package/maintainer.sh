@@ -154,6 +154,9 @@ purge() {
   for directory in /etc/quorate $STATE; do
     if [ -n "$(ls $directory 2> /dev/null)" ]; then echo "Kept in $directory: $(cd $directory && echo *)"; fi
   done
+  if ls /etc/quorate/issued-*.pem > /dev/null 2>&1; then
+    echo 'warning: nothing renews /etc/quorate/issued-*.pem any more. Give the servers other certificates before these expire.' >&2
+  fi
   if grep -qsE '^ *include +"?/etc/quorate/redis-managed.conf' /etc/redis.conf /etc/redis/*.conf /etc/valkey/*.conf; then
     cat >&2 << END
 warning: a server on this host still includes /etc/quorate/redis-managed.conf, so it starts fenced and refuses writes.

@@ -34,9 +34,9 @@ export const ROTATE: Entry = {
     }),
     defineCommand({
       name: 'rotate certificate',
-      summary: "renew this host's certificate if it expires soon",
+      summary: "renew this host's certificates if they expire soon",
       example: 'rotate certificate',
-      options: { '--force': 'renew it even if it is not due', ...DRY_RUN, ...JSON_OUTPUT },
+      options: { '--force': 'renew them even if they are not due', ...DRY_RUN, ...JSON_OUTPUT },
       run: async (io, options) => (await import('./setup/upkeep.js')).renewCertificate(io, options),
     }),
     defineCommand({

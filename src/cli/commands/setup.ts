@@ -28,6 +28,7 @@ export const SETUP_COMMANDS: readonly Entry[] = [
       '--engine <name>': 'use only the servers of this engine: redis or postgres',
       '--hosts <count>': 'how many further hosts may join with the token (default: 2, or the other Sentinels)',
       '--virtual-address <address>': 'an unused IP address of this subnet, which then follows the master',
+      '--tls': 'give the servers certificates that renew themselves; Redis then accepts only TLS',
       '--without-server': 'run only a monitor on this host',
       '--assume-new': 'with a list: take a host on which no monitor runs for one that has no cluster',
       '--replace-data': "with a list: replace a server's data that is not the cluster's, after making a copy",

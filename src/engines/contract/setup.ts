@@ -1,15 +1,23 @@
 // What an engine provides for `ts setup` and `ts join`: it finds its servers on this host, and plans their preparation.
 // All of it runs as root, in the command and not in the monitor. Planning changes nothing.
 
+import { basename, dirname } from 'node:path';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { Step } from '../../platform/files/steps.js';
+import type { User } from '../../platform/users.js';
 import type { Advice } from './engine.js';
 
 /** What the preparation needs of a group's settings. */
 export interface GroupEntry {
   readonly engineKeys: Readonly<Record<string, unknown>>;
   readonly servers: readonly string[];
-  readonly auth: { readonly user: string | null; readonly password: string | null } | null;
+  readonly auth: {
+    readonly user: string | null;
+    readonly password: string | null;
+    /** During a rotation, both. */
+    readonly passwords?: readonly string[];
+  } | null;
   readonly tls: { readonly ca: string | null; readonly isVerified: boolean } | null;
 }
 
@@ -18,6 +26,24 @@ export interface EngineSetup {
   find(search: ServerSearch): Promise<readonly FoundServer[]>;
   /** What a new replica needs to know about the local server of this group, as JSON. */
   describe?(group: GroupEntry): unknown;
+  /** Has the local server read its files again, and keep its connections. Resolves if it is stopped. */
+  reloadTls(group: GroupEntry, server: Address, files: IssuedFiles): Promise<void>;
+  /** A command with which a client verifies the server. */
+  verifyingClient(server: Address, caFile: string): string;
+}
+
+/** What root issues to a server from the cluster's authority. A group's files have the same paths on all hosts. */
+export interface IssuedFiles {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+export const ISSUED_PREFIX = 'issued-';
+
+/** Whether root has issued this certificate, possibly for an earlier cluster. Otherwise it is the server's own. */
+export function isIssued(certFile: string, files: IssuedFiles): boolean {
+  return dirname(certFile) === dirname(files.certFile) && basename(certFile).startsWith(ISSUED_PREFIX);
 }
 
 export interface ServerSearch {
@@ -79,6 +105,8 @@ export interface Preparation {
   readonly process?: ServerProcess | null;
   /** Present if no watchdog could stop the server, as behind a forwarded port. */
   readonly bypass?: Bypass | undefined;
+  /** The user that must be able to read the requested key. Absent if the server does not use the issued files. */
+  readonly keyOwner?: User | undefined;
 }
 
 /** `problem` completes a sentence that begins with `title`. */
@@ -105,6 +133,11 @@ export interface HostRequest {
   readonly currentPassword: string | null;
   /** Whether the server must also accept clients at an address that this host has only while it is the master's. */
   readonly hasVirtualAddress: boolean;
+  /**
+   * If the server is to use these files, which exist by the time that the steps are applied. A master that has its own
+   * certificate keeps that instead, and such a replica is refused.
+   */
+  readonly issued?: IssuedFiles | undefined;
 }
 
 export interface MasterRequest extends HostRequest {

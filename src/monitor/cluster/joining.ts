@@ -6,7 +6,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Invitation, JoinRequest, MembersDocument, OfferDocument } from '../../api/join.js';
 import type { JoinControl } from '../../api/supervisor.js';
 import type { Members } from '../../config/cluster/proposal.js';
-import { authorityId, authorityOf, isCreatedBefore, isSelfUpdating } from '../../config/permits.js';
+import {
+  authorityId,
+  authorityOf,
+  isCreatedBefore,
+  isSelfUpdating,
+  trustsOtherAuthority,
+} from '../../config/permits.js';
 import { isTakeoverOver } from '../../config/takeover.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Tcp } from '../../platform/endpoint/tcp.js';
@@ -87,7 +93,9 @@ export class Joining implements JoinControl {
     const { file, members, root } = this.#options;
     if (!isSelfUpdating(file.loaded)) return;
     const isCurrent =
-      listsMembers(file.loaded, members()) && !isTakeoverOver(file.loaded, [...members().servers.keys()]);
+      listsMembers(file.loaded, members()) &&
+      !isTakeoverOver(file.loaded, [...members().servers.keys()]) &&
+      !trustsOtherAuthority(file.loaded);
     if (isCurrent || isDeepStrictEqual(this.members(), this.#flagged)) return;
     this.#flagged = this.members();
     root.raiseFlag();

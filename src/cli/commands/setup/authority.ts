@@ -11,7 +11,9 @@ import {
   X509Certificate,
   type KeyObject,
 } from 'node:crypto';
+import { isIPv4 } from 'node:net';
 import type { Extension, Name, X509CertificateCreateParamsBase } from '@peculiar/x509';
+import { isValidFor } from '../../../config/checks/certificate-checks.js';
 import { AUTHORITY_DAYS } from '../../../config/permits.js';
 import { isHostName } from '../../../platform/endpoint/host-port.js';
 
@@ -92,19 +94,27 @@ export function canSign(key: string): boolean {
 export interface Subject {
   /** A host name or an IP address. */
   readonly host: string;
+  /** Further names and addresses. */
+  readonly aliases?: readonly string[];
   /** Its private key, in PEM. */
   readonly key: string;
 }
 
 export async function issueCertificate(
   authority: Authority,
-  { host, key }: Subject,
+  { host, aliases, key }: Subject,
   nowUnixMs: number,
 ): Promise<string> {
+  const hosts = [...new Set([host, ...(aliases ?? [])])];
+  // Before version 15, libpq looks for an address only among the names, and in the common name if there are none.
+  const asNames = hosts.filter((each) => isHostName(each) || (aliases !== undefined && isIPv4(each)));
   const x509 = await loadX509();
   const issuer = await issuerOf(authority);
   const extensions = [
-    new x509.SubjectAlternativeNameExtension([{ type: isHostName(host) ? 'dns' : 'ip', value: host }]),
+    new x509.SubjectAlternativeNameExtension([
+      ...hosts.filter((each) => !isHostName(each)).map((value) => ({ type: 'ip', value }) as const),
+      ...asNames.map((value) => ({ type: 'dns', value }) as const),
+    ]),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
     ...issuer.extensions,
@@ -115,19 +125,25 @@ export async function issueCertificate(
 }
 
 /** Whether the certificate is valid for the subject, by this authority, for several more months. */
-export function isCurrent(cert: string, authority: Authority, { host, key }: Subject, nowUnixMs: number): boolean {
+export function isCurrent(cert: string, authority: Authority, subject: Subject, nowUnixMs: number): boolean {
+  const { host, aliases = [], key } = subject;
   try {
     const certificate = new X509Certificate(cert);
     return (
       isIssuedBy(cert, authority) &&
       certificate.checkPrivateKey(createPrivateKey(key)) &&
-      (isHostName(host) ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined &&
+      [host, ...aliases].every((each) => isValidFor(certificate, each)) &&
       Date.parse(certificate.validFrom) <= nowUnixMs &&
-      Date.parse(certificate.validTo) - nowUnixMs > RENEWAL_DAYS * DAY_MS
+      isLasting(cert, nowUnixMs)
     );
   } catch {
     return false;
   }
+}
+
+/** Whether it is too early to renew the certificate. */
+export function isLasting(cert: string, nowUnixMs: number): boolean {
+  return Date.parse(new X509Certificate(cert).validTo) - nowUnixMs > RENEWAL_DAYS * DAY_MS;
 }
 
 export function isIssuedBy(cert: string, authority: Authority): boolean {

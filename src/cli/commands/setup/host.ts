@@ -48,6 +48,8 @@ export interface HostOptions extends ChangeOptions {
   readonly supervisorFile?: string;
   /** Only `ts setup` has it. */
   readonly withoutWatchdog?: boolean | undefined;
+  /** Only `ts setup` has it. */
+  readonly tls?: boolean | undefined;
 }
 
 export interface LocalServer extends FoundServer {
@@ -124,8 +126,12 @@ export class Host {
     const path = this.path(name);
     const mode = { root: 0o600, monitor: 0o640, program: 0o750, all: 0o644 }[readers];
     const owner = readers === 'monitor' || readers === 'program' ? monitorGroup() : undefined;
-    this.#planned.set(path, { path, text, mode, owner });
+    this.planFile({ path, text, mode, owner });
     return path;
+  }
+
+  planFile(file: NewFile): void {
+    this.#planned.set(file.path, file);
   }
 
   /** Plans quorate.yaml and its members file, with root's admission of the monitor and the servers that it lists for this host. */

@@ -18,6 +18,7 @@ import { localPortOf, readAuthority, unusedText, type Host, type HostOptions, ty
 import type { Inviter } from './inviter.js';
 import { localAddressFor, requireFree, whileListening } from './network.js';
 import { GUARDED_PORTS } from './monitor-unit.js';
+import { issuedFilesOf, planServerCertificates, requireTlsIn } from './server-certificates.js';
 import type { Content } from './token.js';
 
 export interface JoinOptions extends HostOptions {
@@ -51,6 +52,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const { config } = host.load(text.toString());
   // The file still lists a group that has been released.
   const led = config.groups.filter(({ name, isWatched }) => !isWatched && name in members.servers);
+  if (options.tls === true) requireTlsIn(led);
   const found = options.arbiter === true ? [] : await host.findServers();
   const servers = matchServers(led, found);
   const mayOnlyVote = options.arbiter === true || options.mayLackServer === true;
@@ -68,7 +70,7 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
   const file = host.planConfig(text, content.authority);
   await requirePorts({ config: file.config, inviter, isNew: host.own === null });
   const request = { ...host.request(address), replacesData: options.replaceData === true };
-  const preparations: Preparation[] = [];
+  const preparations: (Preparation & { readonly name: string })[] = [];
   for (const group of file.config.groups) {
     const description = content.descriptions[group.name] ?? null;
     const voting = {
@@ -77,9 +79,14 @@ export async function planJoin(host: Host, options: JoinOptions, inviter: Source
         ? []
         : [`vote in ${group.name} as an arbiter, without a server`],
     };
-    const ofGroup = { group, description, hasVirtualAddress: content.addressed.includes(group.name) };
-    preparations.push((await servers.get(group.name)?.planReplica({ ...request, ...ofGroup })) ?? voting);
+    const caFile = group.tls?.managedCaFile;
+    const issued = caFile === undefined ? undefined : issuedFilesOf(caFile, group.name);
+    const ofGroup = { group, description, issued, hasVirtualAddress: content.addressed.includes(group.name) };
+    const preparation = (await servers.get(group.name)?.planReplica({ ...request, ...ofGroup })) ?? voting;
+    preparations.push({ ...preparation, name: group.name });
   }
+  const trusted = file.config.groups.find(({ tls }) => tls?.managedCaFile !== undefined)?.tls?.ca ?? '';
+  await planServerCertificates(host, { authority: content.authority, address, addresses: [], trusted }, preparations);
   const unused = found.filter((server) => ![...servers.values()].includes(server)).map(unusedText);
   const checks = [...borrowed.checks(), ...unused];
   return { file, ...host.prepare([{ steps: [], later: [], checks }, ...preparations]) };

@@ -30,6 +30,13 @@ import { awaitMember, completeMember, memberFile, type Run } from './member.js';
 import { chooseAddress, requireFree } from './network.js';
 import { withPatroni } from './patroni.js';
 import { Progress } from './progress.js';
+import {
+  AUTHORITIES_NAME,
+  clientAdvice,
+  issuedFilesOf,
+  planServerCertificates,
+  requireTlsPossible,
+} from './server-certificates.js';
 import { resumed, takeOver } from './takeover.js';
 
 type SetupOptions = HostOptions &
@@ -45,6 +52,7 @@ export async function setUp(io: Io, given: SetupOptions, hosts: readonly string[
   const run = { io, host, progress: new Progress(io, options) };
   if (options.from !== undefined && hosts.length > 0)
     throw new AppError('E_USAGE', '--from takes the hosts from its file', { hint: 'Omit the list of hosts.' });
+  requireTlsPossible(host, options);
   if (options.from !== undefined && (host.own === null || resumed(host) !== null)) return takeOver(run, options);
   const list = hosts.length === 0 ? null : await readList(host, options, hosts, terms.chosen);
   const wish = { options, terms, list };
@@ -67,15 +75,21 @@ interface Wish {
 async function create(run: Run, wish: Wish): Promise<number> {
   const [{ io, host, progress }, { options, list }] = [run, wish];
   const authority = await authorityOf(host);
+  if (options.tls === true && options.withoutServer === true)
+    throw new AppError('E_USAGE', '--tls needs a server on the first host', { hint: 'Omit --without-server there.' });
   const address = host.own?.config.address ?? list?.self ?? (await chooseAddress(io, options.address));
   const groups = options.withoutServer === true ? [] : await planGroups(host, options, address);
+  const names = groups.map(({ name }) => name);
+  const virtual = planAddress(options.virtualAddress, names, address);
+  const addresses = virtual === null ? [] : [virtual.listed.address];
+  await planServerCertificates(host, { authority, address, addresses, trusted: authority.cert }, groups);
   const borrowed = new BorrowedFiles(host, 'server');
   const file = host.own ?? (await planFile(host, { authority, address, groups, borrowed, dataDir: options.dataDir }));
   const unverified = file.config.groups
-    .filter(({ tls }) => tls?.isVerified === false)
+    .filter(
+      ({ name, tls }) => tls?.isVerified === false && groups.some((each) => each.name === name && each.server.tls),
+    )
     .map(({ name }) => `Check: the certificate of ${name} is not valid for ${address}, so tls.verify is off`);
-  const names = groups.map(({ name }) => name);
-  const virtual = planAddress(options.virtualAddress, names, address);
   const checks = [...unverified, ...borrowed.checks()];
   const plan = host.prepare([...groups, { steps: [], later: virtual?.later ?? [], checks }]);
   const found = groups.map(({ name, server }) => `${server.title} as the group ${name}`).join(' and ') || 'no group';
@@ -88,7 +102,7 @@ async function create(run: Run, wish: Wish): Promise<number> {
     groups.length === 0
       ? ['When all hosts have joined, add what they run as a group: see docs/guides/configuration.md']
       : [];
-  return conclude(run, wish, { file, virtual, notes: [...passwords, ...next] });
+  return conclude(run, wish, { file, virtual, notes: [...passwords, ...(await clientAdvice(file)), ...next] });
 }
 
 /** On a host that is a member already. */
@@ -167,14 +181,16 @@ async function planFile(host: Host, { authority, address, groups, borrowed, data
   const monitor = { address, peers: [address], secret_file: secret, tls: { ...tls, plaintext: 'accept' } };
   const text = new ConfigText(TEMPLATE).set(['monitor'], monitor).set(['groups'], []);
   if (dataDir !== undefined) text.set(['monitor', 'data_dir'], resolve(dataDir));
-  for (const [index, { name, server, passwordFile }] of groups.entries()) {
+  for (const [index, { name, server, passwordFile, keyOwner }] of groups.entries()) {
     const auth = passwordFile === null ? {} : { auth: { password_file: passwordFile } };
     const servers = [serverText(address, server.port, server.engine)];
     text
       .setAll(['monitor'], server.predecessor?.monitorKeys(name) ?? {})
       .set(['groups', index], { name, engine: server.engine, servers, ...auth })
       .setAll(['groups', index], server.keys);
-    if (server.tls === undefined) continue;
+    if (keyOwner !== undefined)
+      text.set(['groups', index, 'tls'], { ca_file: host.path(AUTHORITIES_NAME), managed: true });
+    if (server.tls === undefined || keyOwner !== undefined) continue;
     const verify = (await server.tls.isValidFor(address)) ? {} : { verify: false };
     text.set(['groups', index, 'tls'], { ...borrowed.placeAll(server.tls.files), ...verify });
   }
@@ -212,7 +228,9 @@ async function planGroups(host: Host, options: SetupOptions, address: string): P
     const newPassword =
       writtenFor(server)?.auth?.password ?? host.read(`${label}-password`)?.trim() ?? generatePassword();
     const hasVirtualAddress = options.virtualAddress !== undefined;
-    const request = { ...host.request(address), hasVirtualAddress, newPassword };
+    const isIssued = own === null ? options.tls === true : writtenFor(server)?.tls?.managedCaFile !== undefined;
+    const issued = isIssued ? issuedFilesOf(host.path(AUTHORITIES_NAME), name) : undefined;
+    const request = { ...host.request(address), issued, hasVirtualAddress, newPassword };
     const { password, groupKeys, ...preparation } = await server.planMaster(request);
     const isNew = password !== null && own === null;
     const passwordFile = isNew ? host.plan(`${label}-password`, `${password}\n`, 'monitor') : null;

@@ -81,7 +81,7 @@ export async function rotateAuthority(io: Io, options: ChangeOptions & { readonl
     const behind = reported.hosts.filter((monitor) => !done.includes(monitor));
     if (behind.length > 0) throw notInstalled(behind);
   });
-  const advice = `Give ${tlsFile(file, 'ca_file')} to each client that verifies the monitors: until then, it still trusts the old one.`;
+  const advice = `Give ${tlsFile(file, 'ca_file')} to each client that verifies certificates with it: until then, it still trusts the old one.`;
   return printDone(io, options, `The new certificate authority is in force on ${names}.\n${advice}`);
 }
 

@@ -19,20 +19,26 @@ import { ConfigText, trustedMembers } from './config-text.js';
 import { isService, readAuthority, replaceRootFile, tlsFile } from './host.js';
 import { localMonitorOf } from './invite.js';
 import { systemctl } from './monitor-unit.js';
+import { keepServerCertificates, type UpkeepResult } from './server-certificates.js';
 import { installSuccessor } from './succession.js';
 
 export async function pullMembers(io: Io, options: ChangeOptions): Promise<number> {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
   const [{ config }, path] = [file, membersFileOf(file) ?? file.path];
-  if (options.dryRun !== true && (await installSuccessor(file)))
-    return printDone(io, options, ['The new certificate authority is installed.', ...(await reload(io, file))]);
+  const isDryRun = options.dryRun === true;
+  if (!isDryRun && (await installSuccessor(file))) {
+    const installed = readHostFile(file.path, { hostName: hostname() });
+    const lines = ['The new certificate authority is installed.'];
+    return finish(io, options, { file, lines, isChanged: true }, await keepServerCertificates(installed, { isDryRun }));
+  }
   const authority = readAuthority(file);
   const reported = await withMonitor(io, localMonitorOf(file), fetchMembers);
-  const members = trustedMembers(
-    config,
-    reported,
-    reported.admissions.flatMap((each) => admittedBy(authority, each)),
-  );
+  const admitted = reported.admissions.flatMap((each) => admittedBy(authority, each));
+  const members = trustedMembers(config, reported, admitted);
+  const isAuthorityShared = reported.hosts.every((monitor) => admitted.includes(monitor));
+  const servers = await keepServerCertificates(file, { isDryRun, isAuthorityShared });
+  const done = (line: string, isChanged = false) =>
+    finish(io, options, { file, lines: [line, ...lines], isChanged }, servers);
   const differ = (a: readonly string[], b: readonly string[]) => a.toSorted().join() !== b.toSorted().join();
   const groups = config.groups.filter(({ name, servers }) => differ(servers, members.servers[name] ?? servers));
   const lines = reported.hosts
@@ -40,7 +46,7 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
     .map((monitor) => `${monitor} has shown no admission. If you have added it by hand, list it in ${path}.`);
   const isOver = isTakeoverOver(file, Object.keys(reported.servers));
   if (!isOver && groups.length === 0 && !differ([config.monitor, ...config.peers], members.hosts))
-    return printDone(io, options, [`Nothing to change in ${path}.`, ...lines]);
+    return done(`Nothing to change in ${path}.`);
   const edited = new ConfigText(readWhole(path).text).setMembers(config, members);
   const text = (isOver ? edited.set(TAKEOVER_KEY, undefined) : edited).toString();
   const read = (named: string) => (named === path ? { text, isWorldAccessible: false } : readWhole(named));
@@ -48,32 +54,44 @@ export async function pullMembers(io: Io, options: ChangeOptions): Promise<numbe
     hostName: hostname(),
     readReferencedFile: (named) => read(resolve(dirname(file.path), named)),
   });
-  if (options.dryRun === true)
-    return printDone(io, options, [`Would list ${members.hosts.join(', ')} in ${path}.`, ...lines]);
+  if (isDryRun) return done(`Would list ${members.hosts.join(', ')} in ${path}.`);
   await replaceRootFile(path, text);
-  return printDone(io, options, [
-    `${path} now lists ${members.hosts.join(', ')}.`,
-    ...(await reload(io, file)),
-    ...lines,
-  ]);
+  return done(`${path} now lists ${members.hosts.join(', ')}.`, true);
 }
 
 export async function renewCertificate(io: Io, options: ChangeOptions & { readonly force: true | undefined }) {
   const file = readHostFile(resolve(localConfigFile(io, options)), { hostName: hostname() });
+  const upkeep = { isDryRun: options.dryRun === true, isForced: options.force === true };
+  const servers = await keepServerCertificates(file, upkeep);
+  const done = (line: string, isChanged = false) => finish(io, options, { file, lines: [line], isChanged }, servers);
   const [path, keyFile] = [tlsFile(file, 'cert_file'), tlsFile(file, 'ca_key_file')];
   const { tls, address } = file.config;
   if (tls === null || path === null || keyFile === null)
-    return printDone(io, options, [`Nothing to renew: ${file.path} has no monitor.tls.ca_key_file.`]);
+    return done(`Nothing to renew: ${file.path} has no monitor.tls.ca_key_file.`);
   const [authority, subject] = [readAuthority(file), { host: address, key: tls.key }];
-  if (!isIssuedBy(tls.cert, authority))
-    return printDone(io, options, [`Nothing to renew: ${path} has another issuer.`]);
+  if (!isIssuedBy(tls.cert, authority)) return done(`Nothing to renew: ${path} has another issuer.`);
   const until = (cert: string) => isoTime(Date.parse(new X509Certificate(cert).validTo));
   if (options.force !== true && isCurrent(tls.cert, authority, subject, Date.now()))
-    return printDone(io, options, [`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`]);
-  if (options.dryRun === true) return printDone(io, options, [`Would renew ${path}.`]);
+    return done(`Nothing to renew yet: ${path} is valid until ${until(tls.cert)}.`);
+  if (options.dryRun === true) return done(`Would renew ${path}.`);
   const cert = await issueCertificate(authority, subject, Date.now());
   await replaceRootFile(path, cert);
-  return printDone(io, options, [`${path} is now valid until ${until(cert)}.`, ...(await reload(io, file))]);
+  return done(`${path} is now valid until ${until(cert)}.`, true);
+}
+
+interface Outcome {
+  readonly file: HostFile;
+  readonly lines: readonly string[];
+  /** Whether a file of the monitor has changed. */
+  readonly isChanged: boolean;
+}
+
+/** A server that has failed fails the command last, so that systemd repeats it. */
+async function finish(io: Io, options: ChangeOptions, { file, lines, isChanged }: Outcome, servers: UpkeepResult) {
+  const isReloaded = options.dryRun !== true && (isChanged || servers.lines.length > 0);
+  const all = [...lines, ...servers.lines, ...(isReloaded ? await reload(io, file) : [])];
+  if (servers.failure !== null) throw servers.failure;
+  return printDone(io, options, all);
 }
 
 /** Returns what remains for the operator to do. */

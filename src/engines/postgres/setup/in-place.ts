@@ -30,6 +30,7 @@ import {
   type Survey,
 } from './deployment.js';
 import { handOverStep, workDirSteps } from './hand-over.js';
+import { planTls, requireNoOwnTls } from './issued-tls.js';
 import { placeOf, withSession, type Local } from './local.js';
 import { rehearseStart } from './rehearsal.js';
 
@@ -57,14 +58,16 @@ export function planPrimary(local: Local, request: MasterRequest): Promise<Omit<
     if (survey.receivers.length > 0 && isListening) await requireCapacity(local, session, survey);
     const { groupKeys, checks } = await convertSyncNames(session, survey);
     const isRestarted = survey.receivers.length === 0 || !isListening;
-    const extra = request.hasVirtualAddress && !isListening ? wildcardSteps(local) : [];
+    const tls = await planTls(local, session, request.issued);
+    const extra = [...(request.hasVirtualAddress && !isListening ? wildcardSteps(local) : []), ...tls.steps];
     const plan = await planTakeover(local, session, { request, survey, isRestarted, extra });
     const role = `create the role quorate in ${local.title}, and admit it in ${survey.settings.hba_file}`;
     return {
       ...plan,
-      groupKeys,
+      groupKeys: { ...groupKeys, ...tls.groupKeys },
+      keyOwner: tls.keyOwner,
       later: [role, ...plan.later],
-      checks: [...describeDeployment(local, survey), ...checks, ...plan.checks],
+      checks: [...describeDeployment(local, survey), ...checks, ...tls.checks, ...plan.checks],
     };
   });
 }
@@ -76,7 +79,9 @@ export function planStandby(local: Local, request: ReplicaRequest): Promise<Prep
     const { postgres } = request.group.engineKeys as PostgresGroup['engineKeys'];
     if ((postgres?.acknowledgements ?? 0) === 0) await requireNoSyncNames(local, session, survey);
     const isRestarted = !listensOnRequiredAddresses(listenerOf(local, request), survey.settings.listen_addresses);
-    const plan = await planTakeover(local, session, { request, survey, isRestarted, extra: invitationSteps(local) });
+    if (request.issued !== undefined) await requireNoOwnTls(local, session, request.issued);
+    const extra = [...invitationSteps(local), ...(await planTls(local, session, request.issued)).steps];
+    const plan = await planTakeover(local, session, { request, survey, isRestarted, extra });
     const link = `keep the data of ${local.title}, move it to Quorate's role and slot, and drop its former slot`;
     return { ...plan, later: [link, ...plan.later] };
   });

@@ -38,6 +38,7 @@ import { surveyOf } from './deployment.js';
 import { cloneStep, isRunning, workDirSteps } from './hand-over.js';
 import { invitationSteps, isOnNetwork, planPrimary, planStandby } from './in-place.js';
 import { runningInstallations, type Installation } from './installations.js';
+import { requireNoOwnTls, signalReload } from './issued-tls.js';
 import { control, withSession, type Local } from './local.js';
 import { hbaFileOf, namedFiles, namedFileSchema } from './named-files.js';
 import { isHeld } from './patroni-hold.js';
@@ -96,6 +97,15 @@ export const postgresSetup: EngineSetup = {
       trustRules: asUser(ownerOf(local), () => trustRules(hbaFileOf(local, ownerOf(local)))),
     };
   },
+
+  async reloadTls(group, { port }) {
+    const local = installationIn(group, port);
+    if (local === null || !existsSync(join(local.dataDir, 'postmaster.pid'))) return;
+    await signalReload(local, ownerOf(local));
+  },
+
+  verifyingClient: ({ host, port }, caFile) =>
+    `psql 'host=${host} port=${port} sslmode=verify-full sslrootcert=${caFile}'`,
 };
 
 function installationIn(group: GroupEntry, port: number): Installation | null {
@@ -159,7 +169,10 @@ function foundServer(installation: Installation, isListed: boolean, named: Patro
       password: request.newPassword,
       ...(isManaged ? NO_CHANGE : await planFirst(request)),
     }),
-    planReplica: async (request) => (isManaged ? NO_CHANGE : planReplica(local, request, leaving)),
+    planReplica: async (request) =>
+      isManaged
+        ? NO_CHANGE
+        : { ...(await planReplica(local, request, leaving)), keyOwner: request.issued ? local.owner : undefined },
   };
 }
 
@@ -209,7 +222,7 @@ async function planClone(local: Local, request: ReplicaRequest, master: Descript
       hint: 'Nothing was changed. Move the data directory to a subdirectory of the mount point.',
     });
   }
-  if (master !== undefined) requireNamedFiles(local, master);
+  if (master !== undefined) requireNamedFiles(local, master, request);
   const [hbaFile, isSandboxed] = [hbaFileOf(local, local.owner), request.isService];
   const ofFiles = () => [...configCopies(local, master).flatMap(writeSteps), moveStep(local)];
   const steps = [
@@ -222,9 +235,10 @@ async function planClone(local: Local, request: ReplicaRequest, master: Descript
   return { steps, later: [cloneText(local)], exposed: isOnNetwork(request) ? trustRulesOfClone(local, master) : [] };
 }
 
-function requireReplaceable(local: Local, { replacesData }: ReplicaRequest): Promise<void> {
+function requireReplaceable(local: Local, { replacesData, issued }: ReplicaRequest): Promise<void> {
   return withSession(local, async (session) => {
     await surveyOf(local, session);
+    if (issued !== undefined) await requireNoOwnTls(local, session, issued);
     if (replacesData || firstValue(await session.query(OWN_OBJECTS)) === '0') return;
     const message = `${local.title} has databases, tables or roles, which the master's data would replace`;
     throw new AppError('E_SETUP', message, { hint: REPLACE_DATA_HINT });
@@ -241,9 +255,9 @@ function trustRulesOfClone(local: Local, master: Description | undefined): reado
 }
 
 /** Throws AppError E_SETUP if the clone would not start here. Certificates and keys are never sent to another host. */
-function requireNamedFiles(local: Local, master: Description): void {
+function requireNamedFiles(local: Local, master: Description, { issued }: ReplicaRequest): void {
   const isConfigCloned = [local, master].every(({ dataDir, configFile }) => dirname(configFile) === dataDir);
-  const copied = configCopies(local, master).map(({ path }) => path);
+  const copied = [...configCopies(local, master).map(({ path }) => path), issued?.certFile, issued?.keyFile];
   const missing = master.namedFiles
     .filter(({ isAltered }) => isAltered || isConfigCloned || hasSameLayout(local, master))
     .map(({ setting, path }) => ({ setting, path: resolve(local.binDir, path) }))

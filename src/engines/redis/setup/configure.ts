@@ -32,12 +32,14 @@ export interface Configuration {
   readonly directory: string;
   /** Settings that a monitor may have changed by the time that the steps are undone. */
   readonly restored?: readonly string[];
+  /** Settings that a later step applies, and whose files may not exist yet. They are saved, but not rehearsed. */
+  readonly deferred?: Readonly<Record<string, string>>;
 }
 
 /** @throws AppError E_SETUP if the server would not start with the result */
 export async function planConfiguration(
   server: Inspected,
-  { wanted, changes: given, directory, restored = [] }: Configuration,
+  { wanted, changes: given, directory, restored = [], deferred = {} }: Configuration,
 ): Promise<{ readonly steps: readonly Step[]; readonly checks: readonly string[] }> {
   const { file, includes } = server.conf;
   const managed = join(directory, MANAGED_NAME);
@@ -46,12 +48,17 @@ export async function planConfiguration(
   const ofManaged = existsSync(managed) ? [] : writeSteps({ path: managed, text, mode: 0o644 });
   const changes = [...given, ...markOf(server)];
   const isIncluded = includes.includes(managed);
-  if (changes.length === 0 && isIncluded) return { steps: ofManaged, checks: [] };
+  const unsaved = Object.entries(deferred)
+    .filter(([name, value]) => lastNamed(server.conf.directives, name)?.args[0] !== value)
+    .map(([name, value]) => ({ name, words: [value] }));
+  if (changes.length === 0 && unsaved.length === 0 && isIncluded) return { steps: ofManaged, checks: [] };
   const original = readFileSync(file);
-  const edited = editedText(server, original.toString('latin1'), changes);
+  const edited = editedText(server, original.toString('latin1'), changes, unsaved);
   const whole = isIncluded ? edited : `${edited}include ${quoted(managed)}\n`;
   // The managed file may not exist yet.
-  const directives = readDirectives(file, whole).filter(({ args }) => args[0] !== managed);
+  const directives = readDirectives(file, whole).filter(
+    ({ name, args }) => args[0] !== managed && !Object.hasOwn(deferred, name),
+  );
   const checks = await requireStart(server, [...directives, ...linesOfManaged(packaged, file)]);
   const write: Step = {
     text: isIncluded
@@ -99,11 +106,16 @@ const SAVED: Readonly<Record<string, readonly string[]>> = {
 
 const LISTS = ['bind', 'replicaof'];
 
+interface Line {
+  readonly name: string;
+  readonly words: readonly string[];
+}
+
 /**
  * A setting moves to the end, where it overrides the included files. Its earlier lines go, because CONFIG REWRITE would
  * keep the first. All other lines keep their numbers.
  */
-function editedText(server: Inspected, original: string, changes: readonly Change[]): string {
+function editedText(server: Inspected, original: string, changes: readonly Change[], more: readonly Line[]): string {
   const { file, directives } = server.conf;
   const values = Object.entries(SAVED).flatMap(([name, defaults]) => {
     const value = changes.find((each) => each.name === name)?.after ?? server.settings.get(name) ?? '';
@@ -113,7 +125,7 @@ function editedText(server: Inspected, original: string, changes: readonly Chang
     if ((isSaved && !isOverriding) || (name === 'bind' && value === '')) return [];
     return [{ name, words: LISTS.includes(name) ? (value || 'no one').split(' ') : [value] }];
   });
-  const added = [...values, { name: DELAY, words: [String(FOR_EVER)] }];
+  const added = [...values, ...more, { name: DELAY, words: [String(FOR_EVER)] }];
   const lines = original.replace(/\n$/, '').split('\n');
   for (const { name, line } of directives.filter((each) => each.file === file))
     if (added.some((each) => each.name === name)) lines[line - 1] = `# ${name} is set below.`;

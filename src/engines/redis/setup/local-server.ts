@@ -50,6 +50,7 @@ const READ_SETTINGS = [
   'replica-announce-ip',
   'replicaof',
   'requirepass',
+  'tls-port',
 ];
 
 /** @throws AppError E_SETUP if Quorate cannot use the server */

@@ -26,6 +26,7 @@ import { DELAY } from '../session/full-sync.js';
 import { administer, loginsWith } from './admin.js';
 import { MANAGED_NAME, planConfiguration, type Change } from './configure.js';
 import { findInstances } from './instances.js';
+import { asRunning, planTls, reloadTls, requireNoOwnTls } from './issued-tls.js';
 import { exposedBy, planListening, type Listening } from './listening.js';
 import { inspect, type Inspected, type Local } from './local-server.js';
 import type { RedisConf } from './redis-conf.js';
@@ -38,6 +39,8 @@ export const redisSetup: EngineSetup = {
       conf === null ? unknownServer(port) : foundServer(conf),
     );
   },
+  reloadTls,
+  verifyingClient: ({ host, port }, caFile) => `redis-cli --tls --cacert ${caFile} -h ${host} -p ${port} --askpass`,
 };
 
 function unknownServer(port: number): FoundServer {
@@ -55,8 +58,8 @@ function foundServer(conf: RedisConf): FoundServer {
     port: conf.address.port,
     keys: {},
     ...(conf.tls && { tls: { files: conf.tls.files, isValidFor } }),
-    planMaster: async (request) => planMaster(localOf(conf, title), request),
-    planReplica: async (request) => planReplica(localOf(conf, title), request),
+    planMaster: async (request) => planMaster(await asRunning(localOf(conf, title), request), request),
+    planReplica: async (request) => planReplica(await asRunning(localOf(conf, title), request), request),
   };
 }
 
@@ -78,6 +81,7 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
   }
   const listening = await planListening(server, { ...request, servers: [] });
   const replicas = replicasOf(server);
+  const tls = await planTls(server, request, replicas);
   // Its remote clients would be locked out, and its replicas as soon as they reconnect.
   const password = server.login.password ?? (isOpen(server, listening) || replicas !== '' ? null : request.newPassword);
   const wanted = { user: null, password };
@@ -87,15 +91,17 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
     wanted,
     changes,
     restored,
+    deferred: tls.settings,
     directory: request.directory,
   });
   const ofPassword = password === null ? ', so it gets no password' : '';
   const ofReplicas = `Check: ${local.title} has the replicas ${replicas}. They keep replicating${ofPassword}. Join their hosts before a failover, or they stay with this server`;
   return {
     password,
-    steps,
+    steps: [...steps, ...tls.stepsWith(wanted)],
     later: [],
-    checks: [...checks, ...(replicas === '' ? [] : [ofReplicas])],
+    keyOwner: tls.keyOwner,
+    checks: [...checks, ...tls.checks, ...(replicas === '' ? [] : [ofReplicas])],
     exposed: exposedBy(server, changes),
     process: server.process,
     bypass: server.bypass,
@@ -104,7 +110,8 @@ async function planMaster(local: Local, request: MasterRequest): ReturnType<Foun
 
 async function planReplica(local: Local, request: ReplicaRequest): ReturnType<FoundServer['planReplica']> {
   const { auth, servers } = request.group;
-  await requireSameTls(local, request);
+  if (request.issued === undefined) await requireSameTls(local, request);
+  else requireNoOwnTls(local, request.issued);
   const wanted = { user: auth?.user ?? null, password: auth?.password ?? null };
   const logins = loginsWith([request.currentPassword, local.conf.password, wanted.password]);
   // Users and their permissions are the operator's to define.
@@ -135,12 +142,19 @@ async function planReplica(local: Local, request: ReplicaRequest): ReturnType<Fo
     ...(keys === 0 && !isMember ? fenceOf(server) : []),
   ];
   requireReplicasKept(server, changes);
-  const { steps, checks } = await planConfiguration(server, { wanted, changes, directory: request.directory });
+  const tls = await planTls(server, request, replicasOf(server));
+  const { steps, checks } = await planConfiguration(server, {
+    wanted,
+    changes,
+    deferred: tls.settings,
+    directory: request.directory,
+  });
   const saving = hasOtherData ? stepsAs(statSync(server.settings.get('dir') ?? ''), () => [snapshotStep(server)]) : [];
   return {
-    steps: [...saving, ...steps],
+    steps: [...saving, ...steps, ...tls.stepsWith(wanted)],
+    keyOwner: tls.keyOwner,
     later: isMember ? [] : [`make ${local.title} a replica, which copies the master's data`],
-    checks: [...checks, ...comparisonOf(server, master?.likeness, wanted)],
+    checks: [...checks, ...tls.checks, ...comparisonOf(server, master?.likeness, wanted)],
     exposed: exposedBy(server, changes),
     process: server.process,
     bypass: server.bypass,

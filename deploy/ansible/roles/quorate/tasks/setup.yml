@@ -8,6 +8,7 @@
     argv: >-
       {{ ['quorate', 'setup'] + quorate_addresses.split() + quorate_options
       + ['--token-file', '/dev/stdin', '--yes', '--json']
+      + (['--tls'] if quorate_tls | bool else [])
       + (['--assume-new'] if quorate_is_new else [])
       + (['--dry-run'] if ansible_check_mode else []) }}
     stdin: "{{ quorate_token }}"
