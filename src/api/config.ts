@@ -21,6 +21,7 @@ export const HOST_FINDING_KINDS = [
   'restart-pending',
   'rotation-unfinished',
   'release-unfinished',
+  'certificate-expiring',
   'kubernetes',
 ] as const;
 

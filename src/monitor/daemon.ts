@@ -63,6 +63,7 @@ import { createRelays } from './groups/relay.js';
 import { Operations } from './operations/operations.js';
 import { createServices } from './operations/kinds/parts.js';
 import { Releases } from './release/releases.js';
+import { CertificateWatch } from './cluster/certificate-watch.js';
 import { RootRequests } from './cluster/root-requests.js';
 import { Rotation } from './rotation/rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
@@ -115,6 +116,7 @@ export class Daemon {
   readonly #rotation: Rotation;
   readonly #joining: Joining;
   readonly #releases: Releases;
+  readonly #certificates: CertificateWatch;
   readonly #machines: Machines;
   readonly #jobs: Jobs;
   readonly #operations: Operations;
@@ -164,6 +166,11 @@ export class Daemon {
     this.addresses = this.#createAddressBook();
     this.#releases = this.#createReleases();
     this.#root = new RootRequests(options);
+    this.#certificates = new CertificateWatch({
+      ...options,
+      resolver: this.addresses,
+      onChange: () => this.#applier.report(),
+    });
     this.#applier = this.#createApplier();
     this.#events = this.#createEventFunnel();
     this.#host = this.#createHostController();
@@ -226,6 +233,7 @@ export class Daemon {
     this.#cluster.start();
     if (this.#notices.removedAtUnixMs !== null) this.#cluster.feed(this.#removal());
     this.#rotation.start();
+    this.#certificates.check();
     this.#jobs.startSchedule();
     this.#operations.start();
     this.#pod?.start(this.supervisor);
@@ -247,6 +255,7 @@ export class Daemon {
     }
     this.#onSecrets();
     if (this.#hasStarted) this.#cluster.noteFile();
+    this.#certificates.check();
     this.#applier.schedule();
     return true;
   }
@@ -262,6 +271,7 @@ export class Daemon {
     this.#pod?.close();
     this.#operations.close();
     this.#rotation.close();
+    this.#certificates.close();
     this.#controller.close();
     const closeGroups = () => Promise.all([this.#groups.close(stop), this.#readers.close()]);
     await Promise.all([this.#jobs.close(), this.#cluster.close(), this.#applier.close().then(closeGroups)]);
@@ -396,7 +406,11 @@ export class Daemon {
       reports: this.#reports,
       records: this.#records,
       onReport: () => this.#joining.noteMembers(),
-      otherFindings: () => [...this.#rotation.findings(), ...(this.#pod?.findings() ?? [])],
+      otherFindings: () => [
+        ...this.#rotation.findings(),
+        ...this.#certificates.findings(),
+        ...(this.#pod?.findings() ?? []),
+      ],
       onGroups: (names) => this.#events.setGroups(names),
       onReceivers: (receivers) => this.#events.notifier.update({ channels: this.#options.channels(receivers) }),
     });
