@@ -210,7 +210,7 @@ export const SUITES: readonly Suite[] = [
     ...WITH_HOSTS,
     work: long(
       'online',
-      'test/install/{ansible,guides-in-sequence,postgres*,shared-volume,two-hosts,valkey}.long.ts',
+      'test/install/{ansible,guides-in-sequence,postgres*,server-tls-*,shared-volume,two-hosts,valkey}.long.ts',
       ...not(CONDA_FILES),
     ),
   },

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
@@ -58,6 +58,12 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
     expect([4, 5].filter((n) => existsSync(etc(n)))).to.deep.equal([]);
   });
 
+  it('lets a server keep its own certificate in spite of --tls', async () => {
+    const { code, output } = await run(4, 'setup', '--tls', '--dry-run');
+    expect(code, output).to.equal(0);
+    expect(output).to.include('keeps its own certificate').and.not.to.include('issued-');
+  });
+
   it('admits one of two hosts that use a token for one at the same moment, and leaves the other as it was', async () => {
     // The refused hosts have used up the first token.
     token = tokenIn((await ts('invite', '--config', etc(1, 'quorate.yaml'))).stdout) ?? '';
@@ -69,5 +75,29 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
     const login = ['--no-auth-warning', '-a', readFileSync(etc(1, 'redis-password'), 'utf8').trim()];
     const copied = async () => (await site.server(joined.n).cli(...login, 'GET', 'kept')) === 'yes';
     await waitFor("the master's data", copied, 60_000);
+  });
+
+  it('completes a --tls that was killed after it had saved redis.conf, and refuses to let an own certificate join', async () => {
+    const issued = etc(5, 'issued-main');
+    const lines = ['port 0', 'tls-port 6379', 'tls-replication yes', 'tls-auth-clients no'];
+    const files = [
+      `tls-cert-file ${issued}.pem`,
+      `tls-key-file ${issued}.key`,
+      `tls-ca-cert-file ${etc(5, 'authorities.pem')}`,
+    ];
+    mkdirSync(etc(5));
+    for (const [name, from] of [
+      ['issued-main.pem', 'tls-cert-file'],
+      ['issued-main.key', 'tls-key-file'],
+      ['authorities.pem', 'tls-ca-cert-file'],
+    ] as const)
+      copyFileSync(certificates.redisLines.find((line) => line.startsWith(from))?.split(' ')[1] ?? '', etc(5, name));
+    appendFileSync(join(site.server(5).dir, 'redis.conf'), `\n${[...lines, ...files].join('\n')}\n`);
+    const { code, output } = await run(5, 'setup', '--tls');
+    expect(code, output).to.equal(0);
+    expect(output).to.include('switch Redis on port 6379 to TLS');
+    token = tokenIn(output) ?? output;
+    expect((await run(4, 'join', site.address(5))).output).to.include('has its own certificate');
+    expect(existsSync(etc(4))).to.equal(false);
   });
 });
