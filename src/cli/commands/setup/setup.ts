@@ -52,7 +52,7 @@ export async function setUp(io: Io, given: SetupOptions, hosts: readonly string[
   const run = { io, host, progress: new Progress(io, options) };
   if (options.from !== undefined && hosts.length > 0)
     throw new AppError('E_USAGE', '--from takes the hosts from its file', { hint: 'Omit the list of hosts.' });
-  requireTlsPossible(host, options);
+  requireTlsPossible(host, given);
   if (options.from !== undefined && (host.own === null || resumed(host) !== null)) return takeOver(run, options);
   const list = hosts.length === 0 ? null : await readList(host, options, hosts, terms.chosen);
   const wish = { options, terms, list };
