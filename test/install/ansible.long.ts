@@ -64,6 +64,11 @@ describe('the Ansible role on stock hosts', function () {
     expect(await play()).to.deep.equal([]);
   });
 
+  it('passes quorate_tls on, which this cluster refuses', async () => {
+    const { output } = await controller.attempt(`LC_ALL=C.UTF-8 ${COMMAND} -e quorate_tls=true 2>&1 | cat`);
+    expect(output).to.include('was set up without TLS');
+  });
+
   it('lets a reinstalled first host join, even if the run is limited to it', async () => {
     const first = site.host('10.0.0.5');
     await first.reinstall();

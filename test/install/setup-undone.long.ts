@@ -31,9 +31,11 @@ describe('ts setup on a stock host', function () {
     // The operator's own limit keeps a lone server from accepting writes.
     await host.run('redis-cli SET kept yes; redis-cli CONFIG SET min-replicas-to-write 1');
     const before = await host.run(STATE);
-    const { code, output } = await host.attempt('ts setup --yes --timeout 15');
-    expect(output).to.match(/is not ready yet.*\nNothing was changed/);
-    expect([code, await host.run(STATE)]).to.deep.equal([1, before]);
+    for (const option of ['', '--tls']) {
+      const { code, output } = await host.attempt(`ts setup --yes --timeout 15 ${option}`);
+      expect(output).to.match(/is not ready yet.*\nNothing was changed/);
+      expect([code, await host.run(STATE)]).to.deep.equal([1, before]);
+    }
     await host.run('redis-cli CONFIG SET min-replicas-to-write 0; redis-cli -e SET later yes');
     await host.run('systemctl restart redis-server');
     await host.until('redis-cli -e SET restarted yes');
@@ -46,7 +48,7 @@ const PSQL = 'cd /; runuser -u postgres -- psql -XAtc';
 
 const POSTGRES_STATE = `cat /etc/postgresql/15/main/pg_hba.conf /var/lib/postgresql/15/main/postgresql.auto.conf
 ls /etc/postgresql/15/main /var/lib/postgresql/15; find /etc/quorate /var/lib/quorate -type f; nft list tables
-${PSQL} "select pg_is_in_recovery(), array(select rolname from pg_roles order by 1), (select count(*) from pg_replication_slots)"`;
+${PSQL} "select pg_is_in_recovery(), array(select rolname from pg_roles order by 1), (select count(*) from pg_replication_slots), current_setting('ssl_cert_file')"`;
 
 describe('ts setup on a stock host with PostgreSQL', function () {
   this.timeout(600_000);
@@ -60,12 +62,14 @@ describe('ts setup on a stock host with PostgreSQL', function () {
     await host.run('apt-get install -y postgresql');
     await site.installQuorate();
     const before = await host.run(POSTGRES_STATE);
-    // The command is held until the agent has prepared the server, so that it cannot end before the signal.
-    const { output } = await host.attempt(`ts setup --yes & command=$!
+    for (const option of ['', '--tls']) {
+      // The command is held until the agent has prepared the server, so that it cannot end before the signal.
+      const { output } = await host.attempt(`ts setup --yes ${option} & command=$!
       until systemctl is-active --quiet quorated; do sleep 0.05; done; kill -STOP $command
       until ts show server > /dev/null 2>&1; do sleep 0.5; done; kill -TERM $command; kill -CONT $command; wait $command`);
-    expect(output).to.match(/interrupted.*\nNothing was changed/);
-    expect(await host.run(POSTGRES_STATE)).to.equal(before);
+      expect(output).to.match(/interrupted.*\nNothing was changed/);
+      expect(await host.run(POSTGRES_STATE)).to.equal(before);
+    }
     await host.run(`systemctl restart postgresql; ${PSQL} 'create table later ()'`);
   });
 });
