@@ -1,4 +1,13 @@
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
@@ -59,6 +68,58 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
     await lab.shows(master, /runs without "staff robert bob" in pg_ident.conf\. /);
     writeFileSync(join(unfit.server.dataDir, 'pg_ident.conf'), 'staff robert bob\n');
     await lab.settle();
+  });
+
+  it('is not promotable while a library of the data cannot be loaded, and its server is unharmed', async () => {
+    const [fit, unfit] = lab.others(master);
+    const [helper, trace] = [join(lab.dir, 'libhelper.so'), join(unfit.server.home, 'trace')];
+    const compile = (file: string, source: string, ...options: string[]): void => {
+      writeFileSync(`${file}.c`, source);
+      runTool('gcc', ['-shared', '-fPIC', '-o', `${file}.new`, `${file}.c`, '-Wl,--no-as-needed', ...options]);
+      renameSync(`${file}.new`, file);
+    };
+    // The magic block is that of citext, on which this library depends.
+    const citext = join(await directoryOf('PKGLIBDIR'), 'citext.so');
+    const sound =
+      'static const int version = 1; const int *pg_finfo_one(void) { return &version; } long one(void) { return 1; }';
+    const install = ({ server }: PostgresLabHost, source: string, ...options: string[]) =>
+      compile(join(server.home, 'counting.so'), source, citext, ...options);
+    for (const host of lab.hosts) {
+      install(host, sound);
+      await set(host, 'dynamic_library_path', `$libdir:${host.server.home}/lib:${host.server.home}`);
+    }
+    await master.server.sql("create function public.one() returns int language c as 'counting'", APP);
+    const onLoad = (code: string) => `#include <stdio.h>\n${sound} void _PG_init(void) { ${code}; }`;
+    const plugin = join(unfit.server.home, 'plugin.so');
+    compile(plugin, onLoad(`fopen("${trace}", "w")`), citext);
+    await master.server.sql(`create role guest; alter role guest set local_preload_libraries = '${plugin}'`);
+    const [pid] = unfit.server.pids();
+    const session = unfit.server.connect({});
+    lab.untilRepaired(() => session.close());
+    const expectUnfit = (text: string) =>
+      lab.shows(master, new RegExp(`${fit.address} ok.*${unfit.address} not promotable.*it lacks ${text}`));
+
+    install(
+      unfit,
+      `${sound} const int *Pg_magic_func(void) { static const int magic[32] = { 28, 1200 }; return magic; }`,
+    );
+    await expectUnfit('a library counting that can be loaded .version mismatch.*library is version 12');
+    install(unfit, onLoad('*(volatile int *) 0 = 1'));
+    await expectUnfit('a library counting that can be loaded .it ends the process with SIGSEGV');
+    install(unfit, 'int other;');
+    await expectUnfit('the function one in the library counting');
+    compile(helper, 'int helper;');
+    compile(join(unfit.server.home, 'next.so'), sound, citext, helper);
+    rmSync(helper);
+    renameSync(join(unfit.server.home, 'next.so'), join(unfit.server.home, 'counting.so'));
+    await expectUnfit('a library counting that can be loaded .libhelper.so: cannot open shared object file');
+    expect((await tsOn(master, 'switchover', unfit.address)).code).to.equal(1);
+    compile(helper, 'int helper;');
+    await lab.settle();
+    expect(firstValue(await unfit.server.sql('select public.one()', APP))).to.equal('1');
+    expect(firstValue(await session.query('select 1')), 'a session from before').to.equal('1');
+    expect(unfit.server.pids()[0]).to.equal(pid);
+    expect(existsSync(trace), "a role's own library was run").to.equal(false);
   });
 
   it("lists the extensions, text search files and locales that its host lacks, but stays ok if the master's does too", async () => {

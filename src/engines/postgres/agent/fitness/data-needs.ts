@@ -9,10 +9,11 @@ import { openLocal, using } from '../../host/connect.js';
 import { isAccessible } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import type { Session } from '../../sql/session.js';
+import type { LibraryTrials } from './library-trials.js';
 
 const needsSchema = z.object({
   extensions: z.array(z.object({ name: z.string(), version: z.string() })),
-  libraries: z.array(z.string()),
+  libraries: z.array(z.object({ name: z.string(), symbols: z.array(z.string()) })),
   dictionaries: z.array(z.object({ template: z.string(), options: z.string() })),
   /** The names are quoted. */
   collations: z.array(z.object({ name: z.string(), oid: z.string() })),
@@ -37,7 +38,8 @@ function needsQuery(version: number): string {
           where collprovider = 'c' and collcollate !~ '^(C|POSIX)($|[.])' and datcollate !~ '^(C|POSIX)($|[.])')`;
   return `set statement_timeout = ${TIMEOUT_MS}; select json_build_object(
     'extensions', array(select json_build_object('name', extname, 'version', extversion) from pg_extension),
-    'libraries', array(select distinct probin from pg_proc where oid >= ${FIRST_USER_OID} and probin is not null),
+    'libraries', array(select json_build_object('name', probin, 'symbols', array_agg(distinct prosrc))
+      from pg_proc where oid >= ${FIRST_USER_OID} and probin is not null group by probin),
     'dictionaries', array(select json_build_object('template', tmplname, 'options', dictinitoption)
       from pg_ts_dict join pg_ts_template t on t.oid = dicttemplate where dictinitoption is not null),
     'collations', array(select json_build_object('name', oid::regcollation, 'oid', oid) from pg_collation
@@ -108,19 +110,18 @@ export async function missingFor(
   site: Site,
   session: Session,
   all: readonly DatabaseNeeds[],
+  trials: LibraryTrials,
 ): Promise<readonly string[]> {
   const host = await session.json(HOST, hostSchema);
-  const preloads = host.preloads.flatMap((line) =>
-    librariesIn(line.slice(line.indexOf('=') + 1)).map((name) =>
-      line.startsWith('local') && !name.includes('/') ? `$libdir/plugins/${name}` : name,
-    ),
-  );
-  const libraries = new Set([...all.flatMap((needs) => needs.libraries), ...preloads]);
+  const preloads = host.preloads.flatMap(preloadsIn).map((name) => ({ name, symbols: [] }));
+  const unusable: (readonly string[])[] = [];
+  for (const library of [...all.flatMap((needs) => needs.libraries), ...preloads])
+    unusable.push(await missingLibrary(library, libraryFile(site, host, library.name), trials));
   const files = new Set(all.flatMap(({ dictionaries }) => dictionaries.flatMap(filesOf)));
   const missing = [
     ...all.flatMap((needs) => needs.missing),
     ...all.flatMap(({ extensions }) => extensions.flatMap((extension) => missingExtension(host, extension))),
-    ...[...libraries].flatMap((name) => (hasLibrary(site, host, name) ? [] : `the library ${name}`)),
+    ...unusable.flat(),
     ...[...files].flatMap((name) =>
       isAccessible(join(host.sharedir, 'tsearch_data', name), constants.R_OK) ? [] : `the text search file ${name}`,
     ),
@@ -131,6 +132,14 @@ export async function missingFor(
     ),
   ];
   return [...new Set(missing)].toSorted();
+}
+
+/** Any role may set `local_preload_libraries` for itself. Like the server, the agent must load only plugins for it. */
+function preloadsIn(line: string): readonly string[] {
+  const names = librariesIn(line.slice(line.indexOf('=') + 1));
+  if (!line.startsWith('local')) return names;
+  const plugins = names.map((name) => name.replace(/^\$libdir\/plugins\//, ''));
+  return plugins.flatMap((name) => (name.includes('/') ? [] : `$libdir/plugins/${name}`));
 }
 
 /** The names in a setting such as `shared_preload_libraries`. */
@@ -149,14 +158,29 @@ function missingExtension(
   return isOlder ? [`version ${version} of the extension ${name}`] : [];
 }
 
-/** Searches as PostgreSQL does. Loading the library would run its code in the server. */
-function hasLibrary({ dataDir }: Site, { libdir, library_path: path }: Host, name: string): boolean {
+async function missingLibrary(
+  { name, symbols }: DatabaseNeeds['libraries'][number],
+  file: string | undefined,
+  trials: LibraryTrials,
+): Promise<readonly string[]> {
+  if (file === undefined) return [`the library ${name}`];
+  const trial = await trials.of(file);
+  if (trial === null) return [];
+  if (trial.failure !== null) return [`a library ${name} that can be loaded (${trial.failure})`];
+  return symbols.flatMap((symbol) =>
+    trial.symbols.has(symbol) ? [] : `the function ${symbol} in the library ${name}`,
+  );
+}
+
+/** Searches as PostgreSQL does. */
+function libraryFile({ dataDir }: Site, { libdir, library_path: path }: Host, name: string): string | undefined {
   const along = (file: string): readonly string[] => path.split(':').map((directory) => `${directory}/${file}`);
   // Version 18 also searches the path for a name that begins with $libdir.
   const candidates = name.includes('/') ? [name, ...along(name.replace(/^\$libdir\//, ''))] : along(name);
   return candidates
     .map((file) => resolve(dataDir, file.replace(/^\$libdir/, libdir)))
-    .some((file) => isAccessible(existsSync(`${file}.so`) ? `${file}.so` : file, constants.R_OK));
+    .map((file) => (existsSync(`${file}.so`) ? `${file}.so` : file))
+    .find((file) => isAccessible(file, constants.R_OK));
 }
 
 const SUFFIXES: Readonly<Record<string, string>> = {

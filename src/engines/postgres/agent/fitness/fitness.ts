@@ -21,6 +21,7 @@ import { NO_STANDBY } from '../server/writes.js';
 import { readMappings, readRules } from './access-rules.js';
 import { describeSettings } from './client-settings.js';
 import { missingFor, needsOf, type DatabaseNeeds } from './data-needs.js';
+import { LibraryTrials } from './library-trials.js';
 import { profileSchema, shortfalls, type Profile } from './profile.js';
 
 /** Backups, clones and rewinds skip this directory. */
@@ -42,6 +43,7 @@ interface Scan {
 export class Fitness {
   readonly #context: AgentContext;
   readonly #scans = new Map<string, Scan>();
+  readonly #trials: LibraryTrials;
   /** The outcome of the last comparison. It outlasts the master, which is when it matters. */
   #shortfalls: readonly string[] = [];
   /** Why the comparison is incomplete; null if it is not. */
@@ -51,6 +53,7 @@ export class Fitness {
 
   constructor(context: AgentContext) {
     this.#context = context;
+    this.#trials = new LibraryTrials(context.site);
   }
 
   isUnfit(): boolean {
@@ -91,8 +94,10 @@ export class Fitness {
 
   async #examine(session: Session, facts: Facts): Promise<void> {
     const { site, group } = this.#context;
-    const unexamined = await this.#scanDatabases(session, facts);
+    const unscanned = await this.#scanDatabases(session, facts);
+    if (this.isUnfit()) this.#trials.expireFailures();
     const profile = await this.#profile(session, facts);
+    const unexamined = this.#trials.takeObstacle() ?? unscanned;
     // A full disk must not stop the comparison.
     await save(join(site.dataDir, PUBLISHED), profile).catch(() => undefined);
     if (this.#master === null) return void ([this.#shortfalls, this.#obstacle] = [[], unexamined]);
@@ -140,7 +145,7 @@ export class Fitness {
     const members = group().servers.flatMap((server) => addressesOf(splitAddress(server).host, site.login.resolver));
     const standbys = await session.json(STANDBYS, standbysSchema);
     return {
-      missing: [...(await missingFor(site, session, needs)), ...settings.missing],
+      missing: [...(await missingFor(site, session, needs, this.#trials)), ...settings.missing],
       provided: [...settings.provided, ...mappings],
       expected: [...settings.expected, ...mappings],
       collations: Object.fromEntries(needs.flatMap(({ collations }) => Object.entries(collations))),
