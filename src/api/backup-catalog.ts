@@ -34,12 +34,22 @@ export function catalogOf(listings: readonly Listing[]): Catalog {
     const { group, method, backups } = response;
     for (const backup of backups) {
       const key = `${group} ${backup.id} ${backup.problem}`;
-      const { hosts = [], archive_gap: gap = null } = found.get(key) ?? {};
+      const { hosts = [], archive_gap: gap = null, archive_unchecked: unchecked } = found.get(key) ?? {};
       // A host whose server is down cannot see a gap at the end of the archive.
-      found.set(key, { group, method, ...backup, archive_gap: backup.archive_gap ?? gap, hosts: [...hosts, host] });
+      const archive = {
+        archive_gap: backup.archive_gap ?? gap,
+        archive_unchecked: unchecked === null ? null : backup.archive_unchecked,
+      };
+      found.set(key, { group, method, ...backup, ...archive, hosts: [...hosts, host] });
     }
   }
   return { backups: [...found.values()].toSorted((a, b) => a.started_at.localeCompare(b.started_at)), warnings };
+}
+
+/** Why a restore from this backup might not reach the present; null if it would, and for all but the newest. */
+export function archiveProblem({ archive_gap: gap, archive_unchecked: unchecked }: BackupDocument): string | null {
+  if (gap !== null) return `the archive has a gap, and no later commit can be restored: ${gap}`;
+  return unchecked === null ? null : `the archive could not be checked for gaps: ${unchecked}`;
 }
 
 /**

@@ -30,6 +30,8 @@ const backupDocumentSchema = documentSchema(() => ({
   problem: stringOrNull,
   /** On the newest backup: why the WAL archive does not lead from it to the present. */
   archive_gap: stringOrNull,
+  /** On the newest backup: why the responding host cannot tell whether it does. */
+  archive_unchecked: stringOrNull,
   /** When a scratch server last tried to restore it; null if never. */
   verified_at: stringOrNull,
   /** Why that failed. */
@@ -40,11 +42,11 @@ export type BackupDocument = Infer<typeof backupDocumentSchema>;
 export const backupSummarySchema = documentSchema(() => ({
   /** When the newest backup without a known problem began; null if there is none. */
   last_good_at: stringOrNull,
-  /** The same for the newest that a scratch server has restored. */
+  /** The same for the newest that a scratch server has restored. Null unless the WAL archive, if any, is known to lead to the present. */
   last_verified_at: stringOrNull,
   /** `backup.interval`; null without a schedule. */
   interval_seconds: numberOrNull,
-  /** A failed or overdue backup, a failed verification, or a gap in the WAL archive, as a sentence. */
+  /** A failed or overdue backup, a failed verification, or a WAL archive that has a gap or cannot be checked, as a sentence. */
   problem: stringOrNull,
 }));
 export type BackupSummary = Infer<typeof backupSummarySchema>;

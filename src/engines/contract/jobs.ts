@@ -49,6 +49,8 @@ export const backupSchema = z.object({
   problem: z.nullable(z.string()),
   /** On the newest backup: why the archive does not lead from it to the present. */
   gap: z.optional(z.string()),
+  /** On the newest backup: why this host cannot tell whether it does. */
+  unchecked: z.optional(z.string()),
 });
 export type Backup = z.output<typeof backupSchema>;
 

@@ -36,6 +36,8 @@ export interface KnownBackup extends Backup {
 /** The delay before a host tries again. */
 const RETRY_MS = 5 * 60_000;
 const MAX_CLOCK_SKEW_MS = 5 * 60_000;
+/** How long a check of the archive counts. The hosts repeat it every minute. */
+const CHECKED_MS = 5 * 60_000;
 const DEFAULT_KEEP = 7;
 /** How long the data that a restore has replaced is kept at least. */
 const MIN_SAVED_MS = 7 * 24 * 3_600_000;
@@ -44,7 +46,9 @@ const MIN_SAVED_MS = 7 * 24 * 3_600_000;
 export function knownBackups(method: BackupFacts['method'], reports: BackupFacts['reports']): readonly KnownBackup[] {
   const all = [...reports.values()].toSorted((a, b) => a.listedUnixMs - b.listedUnixMs);
   const listed = (method === 'repository' ? all.slice(-1) : all).flatMap(({ backups }) => backups);
-  return [...new Map(listed.map((backup) => [backup.id, backup])).values()]
+  // Not every host can see a gap.
+  const gaps = new Map(all.flatMap(({ backups }) => backups.flatMap(({ id, gap }) => (gap ? [[id, { gap }]] : []))));
+  return [...new Map(listed.map((backup) => [backup.id, { ...backup, ...gaps.get(backup.id) }])).values()]
     .map((backup) => ({ ...backup, verification: latest(all.map(({ verifications }) => verifications[backup.id])) }))
     .toSorted((a, b) => a.startedUnixMs - b.startedUnixMs);
 }
@@ -152,9 +156,10 @@ export function backupSummary(facts: BackupFacts): BackupSummary | undefined {
   const [problem, { interval = null }] = [problemOf(facts), facts.settings];
   if (good.length === 0 && problem === null && interval === null) return undefined;
   const timeOf = (backup: Backup | undefined) => (backup === undefined ? null : isoTime(backup.startedUnixMs));
+  const isContinuous = newest(facts)?.gap === undefined && whyUnchecked(facts) === null;
   return {
     last_good_at: timeOf(good.at(-1)),
-    last_verified_at: timeOf(good.findLast(({ verification, gap }) => verification !== undefined && gap === undefined)),
+    last_verified_at: timeOf(good.findLast(({ verification }) => isContinuous && verification !== undefined)),
     interval_seconds: toSeconds(interval),
     problem,
   };
@@ -175,9 +180,21 @@ function problemOf(facts: BackupFacts): string | null {
   const tried = facts.backups.findLast(({ verification }) => verification !== undefined);
   const reason = tried?.verification?.problem ?? null;
   if (reason !== null) return `The verification of backup ${tried?.id} of ${group} failed: ${reason}.`;
+  const unchecked = whyUnchecked(facts);
+  if (unchecked !== null) return `No host can confirm that ${group} can be restored up to now: ${unchecked}.`;
   const lastUnixMs = newest(facts)?.startedUnixMs ?? nowUnixMs;
   const isOverdue = nowUnixMs - lastUnixMs > 2 * (settings.interval ?? Number.POSITIVE_INFINITY);
   return isOverdue ? `${group} has not been backed up since ${isoTime(lastUnixMs)}.` : null;
+}
+
+/** Null if a host has just seen the archive lead to the present, or if there is no backup to lead from. */
+function whyUnchecked(facts: BackupFacts): string | null {
+  if (facts.method !== 'repository' || newest(facts) === undefined) return null;
+  const recent = [...facts.reports.values()].flatMap(({ archive }) =>
+    archive !== null && Math.abs(facts.nowUnixMs - archive.atUnixMs) < CHECKED_MS ? archive : [],
+  );
+  if (recent.some(({ problem }) => problem === null)) return null;
+  return latest(recent)?.problem ?? 'the archive has not been checked for five minutes. See ts backup list';
 }
 
 function lastFailure(facts: BackupFacts): Attempt | undefined {

@@ -19,6 +19,8 @@ const reportSchema = z.object({
   verifications: z.record(z.string(), attemptSchema),
   /** Its last attempt to take a backup. */
   attempt: z.nullable(attemptSchema),
+  /** Its last listing of a repository. There is no problem if the archive has led to the present. */
+  archive: z.nullable(attemptSchema),
   isBusy: z.boolean(),
 });
 export type BackupReport = z.output<typeof reportSchema>;
@@ -28,6 +30,7 @@ export const EMPTY_REPORT: BackupReport = {
   listedUnixMs: 0,
   verifications: {},
   attempt: null,
+  archive: null,
   isBusy: false,
 };
 

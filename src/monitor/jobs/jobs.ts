@@ -77,6 +77,7 @@ const SCHEDULE_INTERVAL_MS = 2000;
 const RELIST_MS = 3_600_000;
 /** A listing of a repository also finds gaps in its archive. */
 const RELIST_REPOSITORY_MS = 60_000;
+const RELIST_TROUBLED_MS = 10_000;
 const LIST_TIMEOUT_MS = 20_000;
 /** The schedule stays out of the way of a command that consists of several jobs. */
 const AFTER_REQUEST_MS = 60_000;
@@ -321,18 +322,25 @@ export class Jobs implements JobRunner {
       this.#relistAtMs.set(group, timers.nowMs() + RELIST_MS);
       const config = this.#configOf(group);
       if (!this.#mayHaveBackups(config)) return;
-      if (backupMethodOf(config) === 'repository') this.#relistAtMs.set(group, timers.nowMs() + RELIST_REPOSITORY_MS);
       const listedUnixMs = nowUnixMs();
-      const { backups = [] } = await this.#execute(
-        group,
-        { kind: 'list' },
-        { signal: new AbortController().signal, onPercent: () => undefined },
-      );
+      const control = { signal: new AbortController().signal, onPercent: () => undefined };
+      const listing = this.#execute(group, { kind: 'list' }, control);
+      if (backupMethodOf(config) === 'repository') this.#recordArchive(group, await listing.catch(errorMessage));
+      const { backups = [] } = await listing;
       if (!isDeepStrictEqual(backups, this.reports.of(group)?.backups)) this.#report(group, { backups, listedUnixMs });
     };
     const listing = this.#listings.get(group) ?? this.#inListOrder(list);
     this.#listings.set(group, listing);
     return listing;
+  }
+
+  /** `listed` is a string if the listing has failed. */
+  #recordArchive(group: string, listed: JobResult | string): void {
+    const { gap, unchecked } = (typeof listed === 'string' ? { unchecked: listed } : listed.backups?.at(-1)) ?? {};
+    const problem = (gap ?? unchecked)?.slice(0, 500).replace(/\.$/, '') ?? null;
+    const delayMs = problem === null ? RELIST_REPOSITORY_MS : RELIST_TROUBLED_MS;
+    this.#relistAtMs.set(group, this.#options.timers.nowMs() + delayMs);
+    this.#report(group, { archive: this.#attempt(problem) });
   }
 
   #mayHaveBackups(config: JobConfig): boolean {
@@ -431,7 +439,7 @@ function newDocument({ kind }: Job): JobDocument {
 }
 
 function backupDocument(
-  { startedUnixMs, finishedUnixMs, gap, ...backup }: Backup,
+  { startedUnixMs, finishedUnixMs, gap, unchecked, ...backup }: Backup,
   verification: Attempt | undefined,
 ): BackupDocument {
   return {
@@ -439,6 +447,7 @@ function backupDocument(
     started_at: isoTime(startedUnixMs),
     finished_at: isoTime(finishedUnixMs),
     archive_gap: gap ?? null,
+    archive_unchecked: unchecked ?? null,
     verified_at: verification === undefined ? null : isoTime(verification.atUnixMs),
     verification_problem: verification?.problem ?? null,
   };

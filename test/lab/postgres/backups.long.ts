@@ -1,4 +1,6 @@
-import { readdirSync } from 'node:fs';
+import { chmodSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
@@ -9,15 +11,27 @@ import { type PostgresLab, CLIENT_HOST, type PostgresLabHost } from '../../kit/l
 import { expectSound, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 import { waitFor } from '../../kit/wait-for.js';
 
+const PROGRAM = join(tmpdir(), `pgbackrest-${process.pid}`);
+
+/** Has the agents run these shell commands whenever they list a directory of the repository. */
+function beforeListing(commands: string): void {
+  const script = `#!/bin/sh\ncase "$*" in *repo-ls*) ${commands} ;; esac\nexec /usr/bin/pgbackrest "$@"\n`;
+  writeFileSync(`${PROGRAM}.new`, script, { mode: 0o755 });
+  renameSync(`${PROGRAM}.new`, PROGRAM);
+}
+
 describe('a PostgreSQL group with pgBackRest', () => {
+  before(() => beforeListing(''));
+  after(() => rmSync(PROGRAM));
   let lab: PostgresLab;
   let master: PostgresLabHost;
+  let repository: Repository;
   usePostgresLab(
     {
       lines: ['archive_mode = on'],
-      pgbackrest: {},
+      pgbackrest: { program: PROGRAM },
       postgres: { acknowledgements: 1 },
-      prepare: async (hosts) => void (await Repository.create(hosts)),
+      prepare: async (hosts) => void (repository = await Repository.create(hosts)),
     },
     (opened, found) => ([lab, master] = [opened, found]),
   );
@@ -67,6 +81,39 @@ describe('a PostgreSQL group with pgBackRest', () => {
       100_000,
     );
     expect(await hasGap()).to.equal(false);
+  });
+
+  it('does not count a backup as verified while the check of its archive fails or hangs', async () => {
+    const status = async () => {
+      await tsOn(master, 'backup', 'list');
+      return (await tsOn(master, 'status')).stdout.replace(/\s+/g, ' ');
+    };
+    const expectUnverified = async (reason: string): Promise<void> => {
+      await waitFor(reason, async () => (await status()).includes(reason));
+      expect(await status())
+        .to.include('No host can confirm')
+        .and.not.include('verified');
+    };
+    lab.untilRepaired(() => beforeListing(''));
+    await succeedOn(master, 'backup', '--verify');
+    await addRow(master, 8);
+    await archiveAll(master.server);
+    beforeListing('echo no listing >&2; exit 1');
+    await expectUnverified('no listing');
+    expect(await succeedOn(master, 'backup', 'list')).to.match(/not verified\s*$/);
+    expect(await succeedOn(master, 'restore', 'latest', '--dry-run')).to.include('could not be checked for gaps');
+    beforeListing('');
+    chmodSync(repository.path, 0);
+    await expectUnverified('pgBackRest reports').finally(() => chmodSync(repository.path, 0o750));
+    await waitFor('a check', async () => (await tsOn(master, 'status')).stdout.includes(', verified'), 40_000);
+    const hanging = join(lab.dir, 'hanging');
+    writeFileSync(hanging, '');
+    beforeListing(`while test -e ${hanging}; do sleep 0.2; done`);
+    await succeedOn(master, 'backup');
+    await waitFor('a warning', async () => (await status()).includes('has not finished')).finally(() =>
+      rmSync(hanging),
+    );
+    await waitFor('its end', async () => !(await status()).includes('No host can confirm'));
   });
 
   it('raises and lowers max_connections on all servers, and loses no commit', async () => {

@@ -1,7 +1,7 @@
 // The `ts backup` commands.
 
 import { stringify } from 'yaml';
-import { storedConfiguration, type FoundBackup } from '../../../api/backup-catalog.js';
+import { archiveProblem, storedConfiguration, type FoundBackup } from '../../../api/backup-catalog.js';
 import { AppError, EXIT, type ErrorCode } from '../../../platform/errors.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 import { printable } from '../../../platform/values/printable.js';
@@ -104,9 +104,10 @@ const HEADERS = ['Group', 'Id', 'Type', 'Taken At', 'Size', 'On Host', 'Status']
 
 export async function listBackups(io: Io, options: ShowOptions): Promise<number> {
   const { backups, warnings } = await findBackups(io, options);
-  const problems = backups.flatMap((backup) =>
-    problemOf(backup) === null ? [] : `${backup.id}: ${problemOf(backup)}`,
-  );
+  const problems = backups.flatMap((backup) => {
+    const problem = problemOf(backup) ?? archiveProblem(backup);
+    return problem === null ? [] : `${backup.id}: ${problem}`;
+  });
   if (options.json === true) io.stdout.write(renderJson({ backups, warnings }));
   else {
     io.stdout.write(
@@ -126,7 +127,8 @@ function problemOf({ problem, verification_problem }: FoundBackup): string | nul
 function rowOf(backup: FoundBackup): readonly Cell[] {
   const { group, id, type, started_at, bytes, method, hosts, problem, verified_at } = backup;
   const bad = { text: problem === null ? 'verification failed' : 'unusable', color: 'red' } as const;
-  const status = problemOf(backup) !== null ? bad : verified_at === null ? 'not verified' : 'verified';
+  const isVerified = verified_at !== null && archiveProblem(backup) === null;
+  const status = problemOf(backup) !== null ? bad : isVerified ? 'verified' : 'not verified';
   return [
     group,
     id,

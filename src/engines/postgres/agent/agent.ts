@@ -22,6 +22,7 @@ import { OtherCluster, copy, detach, follow, promote, type Call } from './comman
 import { LeaseGuard } from './lease-guard.js';
 import { ServerParameters } from './maintenance/parameters.js';
 import type { Upstream } from './passfile.js';
+import { Listing } from './pgbackrest/listing.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
 import { release } from './release.js';
@@ -62,6 +63,7 @@ export class Agent {
   readonly #guard: LeaseGuard;
   readonly #reconciler: Reconciler;
   readonly #parameters: ServerParameters;
+  readonly #listing: Listing;
   readonly #groupName: string;
   /** A cancelled job may still be cleaning up. */
   readonly #inJobOrder = createMutex();
@@ -133,6 +135,7 @@ export class Agent {
     this.#reconciler = new Reconciler({ ...context, watchdog, leaseMs, changer: () => this.#changer() });
     this.#parameters = new ServerParameters(context);
     this.#fitness = new Fitness(context);
+    this.#listing = new Listing(site);
     this.#groupName = config.name;
     this.#guard = new LeaseGuard({
       site,
@@ -272,7 +275,7 @@ export class Agent {
   ): Promise<JobResult> {
     if (job.kind === 'reinit') requireTrusted(job.master, this.#context.site.server, this.#listed());
     const onPercent = progressReporter((response) => send(response).catch(() => undefined));
-    const known = { parameters: this.#parameters, groupName: this.#groupName, highestTimeline };
+    const known = { parameters: this.#parameters, listing: this.#listing, groupName: this.#groupName, highestTimeline };
     const run = () => runJob({ ...this.#context, ...known, signal, onPercent }, job);
     return job.kind === 'list' || job.kind === 'configuration' ? run() : this.#inJobOrder(run);
   }

@@ -3,7 +3,7 @@
 
 import * as z from 'zod/mini';
 import { hostOf, type Restore } from '../../../../sentinel/index.js';
-import { catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
+import { archiveProblem, catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
 import { requireQuorum, type GroupDocument } from '../../../api/group.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { isTime } from '../../../engines/contract/jobs.js';
@@ -113,9 +113,8 @@ async function findBackup(services: Services, document: GroupDocument, name: str
   }));
   const catalog = catalogOf(await Promise.all(asked));
   const backup = chooseBackup(catalog, { group: document.group, name, isForRestore: true });
-  const gap = name === backup.id ? null : backup.archive_gap;
-  const gaps = gap === null ? [] : [`the archive has a gap, and no later commit can be restored: ${gap}`];
-  return { backup, warnings: [...catalog.warnings, ...gaps].map((warning) => `warning: ${warning}`) };
+  const problem = name === backup.id ? null : archiveProblem(backup);
+  return { backup, warnings: catalog.warnings.concat(problem ?? []).map((warning) => `warning: ${warning}`) };
 }
 
 async function planOf(

@@ -101,6 +101,30 @@ describe('the backup schedule', () => {
   });
 });
 
+describe('a verified backup in a repository', () => {
+  const checked = (problem: string | null, atUnixMs = NOW, change: Partial<Backup> = {}): Partial<BackupReport> => ({
+    backups: [on(100, change)],
+    verifications: verified(null, 100),
+    archive: { atUnixMs, problem },
+  });
+  const cases: readonly (readonly [string, Record<number, Partial<BackupReport>>, string | null])[] = [
+    ['counts while one host sees the whole archive', { 5: checked('down'), 7: checked(null) }, null],
+    ['does not count if no host does', { 7: checked('timed out') }, 'up to now: timed out'],
+    ['does not count on an old check', { 7: checked(null, NOW - HOUR) }, 'has not been checked'],
+    [
+      'does not count if a later listing has missed a gap',
+      { 5: checked('a gap', NOW, { gap: 'a gap' }), 7: { ...checked(null), listedUnixMs: NOW } },
+      'cannot be restored up to now: a gap',
+    ],
+  ];
+  for (const [title, reports, problem] of cases)
+    it(title, () => {
+      const summary = backupSummary(factsOf({}, reports, { method: 'repository' }));
+      expect(summary?.last_verified_at !== null).to.equal(problem === null);
+      expect(String(summary?.problem)).to.contain(String(problem));
+    });
+});
+
 describe('the retention of backups', () => {
   const backups = [on(1), on(2), on(3), on(4)];
   const repositoryWith = (settings: Partial<BackupSettings>) =>

@@ -19,7 +19,7 @@ import { namesText } from '../../sql/differences.js';
 import { readerOf } from '../../sql/facts.js';
 import { firstValue, type Session } from '../../sql/session.js';
 import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
-import { archiveGap } from '../pgbackrest/continuity.js';
+import { checkContinuity } from '../pgbackrest/continuity.js';
 import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
 import { Repository, type Catalog } from '../pgbackrest/repository.js';
 import { requireMovable, tablespacesOf } from '../rejoin/data-files.js';
@@ -67,9 +67,10 @@ export async function verifyBackup(context: JobContext, id: string): Promise<str
   const { text } = await recover(context, id, { fsync: 'off' });
   await removeScratch(context.site);
   const catalog = await repository.catalog();
-  const gap = catalog.backups.at(-1)?.id === id ? await archiveGap(context.site, repository, catalog) : null;
-  if (gap !== null) throw new Error(`it can be restored, but not up to now: ${gap}`);
-  return text;
+  if (catalog.backups.at(-1)?.id !== id) return text;
+  const { gap, unchecked } = await checkContinuity(context.site, repository, catalog);
+  if (gap !== undefined) throw new Error(`it can be restored, but not up to now: ${gap}`);
+  return unchecked === undefined ? text : `${text} This host cannot tell whether that holds up to now: ${unchecked}.`;
 }
 
 /** Leaves a stopped database on a new timeline, which the monitors can log in to. */

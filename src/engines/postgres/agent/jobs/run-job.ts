@@ -1,9 +1,7 @@
 // Dispatches the agent's jobs.
 
-import { within } from '../../../../platform/timers.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
-import type { Backup, Job, JobOf, JobResult } from '../../../contract/jobs.js';
-import { archiveGap } from '../pgbackrest/continuity.js';
+import type { Job, JobOf, JobResult } from '../../../contract/jobs.js';
 import { Repository } from '../pgbackrest/repository.js';
 import type { JobContext } from './context.js';
 import { prepareRestore, preparedRestore, removeScratch, verifyBackup } from './recovery.js';
@@ -16,7 +14,7 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
   context.signal.throwIfAborted();
   switch (job.kind) {
     case 'list':
-      return { text: '', backups: await listBackups(context, repository()) };
+      return context.listing.list(job, context);
     case 'backup':
       return { text: await backUp(context, repository(), job) };
     case 'expire':
@@ -43,21 +41,6 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
     case 'restart':
       return restartServer(context, job.isMaster);
   }
-}
-
-/** A restore needs the list, so a slow or failed check of the archive must not withhold it. */
-const GAP_CHECK_MS = 12_000;
-
-async function listBackups({ site, log }: JobContext, repository: Repository): Promise<Backup[]> {
-  const catalog = await repository.catalog();
-  const work = archiveGap(site, repository, catalog);
-  const onTimeout = () => Promise.reject(new Error('timed out'));
-  const gap = await within({ timers: site.timers, timeoutMs: GAP_CHECK_MS, work, onTimeout }).catch((err: unknown) => {
-    log.warn({ err }, 'cannot check the archive for gaps');
-    return null;
-  });
-  const newest = catalog.backups.at(-1);
-  return catalog.backups.map((backup) => (gap !== null && backup === newest ? { ...backup, gap } : backup));
 }
 
 async function backUp(

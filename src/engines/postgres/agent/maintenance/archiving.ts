@@ -6,13 +6,14 @@ import * as z from 'zod/mini';
 import { queryServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
-import { firstValue, type Session } from '../../sql/session.js';
+import type { Session } from '../../sql/session.js';
 import { offsetOf, segmentName } from '../../sql/timeline.js';
 import {
   forgetProgress,
   hasMarker,
   markedAs,
   noteGap,
+  progressOf,
   readProgress,
   removeMarker,
   saveProgress,
@@ -125,15 +126,4 @@ export class Archiving {
 /** It sleeps for a minute after a failure. */
 function wakeArchiver({ dataDir }: Site): void {
   for (const pid of archiversIn(dataDir)) signal(pid, 'SIGUSR1');
-}
-
-/** Null unless the server is a primary. It must have begun the segment `current` before this call. */
-async function progressOf(session: Session, current: string): Promise<ArchiveProgress | null> {
-  const oldest = async (form: string): Promise<string | null> =>
-    firstValue(
-      await session.query(`select least('${current}', min(substring(name from '^(${form})[.](?:ready|inherited)$') collate "C"))
-        from pg_ls_dir('pg_wal/archive_status', true, false) as name having not pg_is_in_recovery()`),
-    );
-  const [history, segment] = [await oldest('[0-9A-F]{8}[.]history'), await oldest('[0-9A-F]{24}')];
-  return history === null || segment === null ? null : { file: history < segment ? history : segment, segment };
 }

@@ -1,11 +1,13 @@
 // Checks that the archive has all WAL since the last backup. PostgreSQL believes its archive command, and pgBackRest
 // reports success for files that it drops at `archive-push-queue-max`.
 
+import { errorMessage } from '../../../../platform/errors.js';
+import type { Backup } from '../../../contract/jobs.js';
 import { openLocal, using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
-import { readerOf } from '../../sql/facts.js';
+import { isStreaming, readerOf } from '../../sql/facts.js';
 import { ancestryOf, historyName, segmentName, segmentOffset, type WalLocation } from '../../sql/timeline.js';
-import { readProgress } from '../server/archive-status.js';
+import { progressOf, readProgress } from '../server/archive-status.js';
 import { readControl } from '../server/run-program.js';
 import { lastOnPath, latestTimeline } from './recovery-plan.js';
 import type { Catalog, Repository } from './repository.js';
@@ -18,17 +20,28 @@ export interface ArchivedWal {
   readonly segmentBytes: number;
 }
 
-/** Listings of directories that run at once. */
-const BATCH = 8;
+/** Empty if a restore could reach the present, or if there is no backup. */
+export type Continuity = Pick<Backup, 'gap' | 'unchecked'>;
 
-/** Why a restore could not reach the present, as a clause; null if it could, or if there is no backup. */
-export async function archiveGap(site: Site, repository: Repository, catalog: Catalog): Promise<string | null> {
-  if (!catalog.backups.some(({ problem }) => problem === null)) return null;
-  const reported = await reportedWal(site, catalog);
-  // A server that has yet to follow the latest timeline would blame each new backup for an old gap.
-  const isCurrent = (reported?.ancestry[0].number ?? 0) >= latestTimeline(catalog.backups, new Map());
-  const wal = isCurrent ? reported : await listedWal(site, repository, catalog);
-  if (wal === null) return null;
+/** Listings of directories that run at once. A stock sshd begins to refuse logins when ten are in progress. */
+const BATCH = 3;
+
+/** Never rejects. */
+export async function checkContinuity(site: Site, repository: Repository, catalog: Catalog): Promise<Continuity> {
+  if (!catalog.backups.some(({ problem }) => problem === null)) return {};
+  try {
+    const reported = await reportedWal(site, catalog);
+    const wal = typeof reported === 'string' ? await listedWal(site, repository, catalog) : reported;
+    const gap = wal === null ? null : await gapIn(wal, repository, catalog);
+    if (gap !== null) return { gap };
+    return typeof reported === 'string' ? { unchecked: `the end of the archive is unknown, because ${reported}` } : {};
+  } catch (error) {
+    return { unchecked: errorMessage(error).slice(0, 300) };
+  }
+}
+
+/** Why a restore could not reach the end of this WAL, as a clause; null if it could. */
+async function gapIn(wal: ArchivedWal, repository: Repository, catalog: Catalog): Promise<string | null> {
   const backup = lastOnPath(catalog.backups, wal.ancestry);
   if (backup === undefined) return `no backup leads to timeline ${wal.ancestry[0].number}`;
   const needed = segmentsSince(backup.offset, wal);
@@ -57,25 +70,29 @@ export function segmentsSince(offset: number, { ancestry, end, segmentBytes }: A
   return names;
 }
 
-/** What the master believes it has archived. Null unless the local server runs, and knows that. */
-async function reportedWal(site: Site, { systemId }: Catalog): Promise<ArchivedWal | null> {
-  const { file, segment } = readProgress(site);
+/** What the master believes it has archived. Otherwise, why the local server does not know that. */
+async function reportedWal(site: Site, { systemId, backups }: Catalog): Promise<ArchivedWal | string> {
   try {
     return await using(openLocal(site, { isReplication: true }), async (session) => {
       const reader = readerOf(session);
-      const [{ segment_bytes: segmentBytes }, { ancestry, ...location }] = [
-        await reader.facts(),
-        await reader.location(),
-      ];
+      const [facts, { ancestry, ...location }] = [await reader.facts(), await reader.location()];
+      const segmentBytes = facts.segment_bytes;
+      if (facts.archive_mode === 'off') return 'archive_mode is off';
+      if (Number(location.systemId) !== systemId) return 'the repository belongs to another database';
+      // A server that has yet to follow the latest timeline would blame each new backup for an old gap.
+      const isBehind = ancestry[0].number < latestTimeline(backups, new Map());
+      if (isBehind || (facts.is_standby && !isStreaming(facts))) return 'the server does not follow a master';
+      const current = segmentName(ancestry[0].number, location.offset, segmentBytes);
+      const { file, segment } = (await progressOf(session, current)) ?? readProgress(site);
       const index = ancestry.findIndex(({ number }) => number === Number.parseInt(segment.slice(0, 8), 16));
-      if (index < 0 || Number(location.systemId) !== systemId) return null;
+      if (index < 0) return 'the agent does not know how far the master has archived';
       // A lost master may have archived beyond the fork, and a history file is archived before its timeline's segments.
       const fork = ancestry[file === segment ? index - 1 : index]?.begin ?? Number.POSITIVE_INFINITY;
       const end = Math.min(segmentOffset(segment, segmentBytes), Math.floor(fork / segmentBytes) * segmentBytes);
       return { ancestry, end, segmentBytes };
     });
   } catch {
-    return null;
+    return 'the server does not respond';
   }
 }
 

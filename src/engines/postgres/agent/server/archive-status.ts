@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { readOrEmpty } from '../../host/data-directory.js';
 import { archiveGapFile, type Site } from '../../host/site.js';
 import type { Facts } from '../../sql/facts.js';
+import { firstValue, type Session } from '../../sql/session.js';
 import { isSegmentName, offsetOf, segmentOffset } from '../../sql/timeline.js';
 import { flush, replaceFile } from './files.js';
 
@@ -34,6 +35,17 @@ export async function saveProgress(site: Site, { file, segment }: ArchiveProgres
   // From now on, only the markers record what a promotion has inherited.
   await flush(statusDir(site));
   await replaceFile(progressFile(site), text);
+}
+
+/** Null unless the server is a primary. It must have begun the segment `current` before this call. */
+export async function progressOf(session: Session, current: string): Promise<ArchiveProgress | null> {
+  const oldest = async (form: string): Promise<string | null> =>
+    firstValue(
+      await session.query(`select least('${current}', min(substring(name from '^(${form})[.](?:ready|inherited)$') collate "C"))
+        from pg_ls_dir('pg_wal/archive_status', true, false) as name having not pg_is_in_recovery()`),
+    );
+  const [history, segment] = [await oldest('[0-9A-F]{8}[.]history'), await oldest('[0-9A-F]{24}')];
+  return history === null || segment === null ? null : { file: history < segment ? history : segment, segment };
 }
 
 export function forgetProgress(site: Site): void {
