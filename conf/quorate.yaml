@@ -292,6 +292,7 @@ groups:
         #stanza: main
         #program: /usr/bin/pgbackrest
         #config_file: /etc/pgbackrest.conf
+        #repository_shell: [ssh, pgbackrest@10.0.0.9]
         #backup_standby: false
         #full_interval: 7d
         #clone: false

@@ -31,6 +31,8 @@ systemctl list-jobs; nft list ruleset; ps -ef`;
 export interface SiteOptions {
   /** The number of hosts, with addresses from 10.0.0.5 and names from ts01. The guides use the first three. */
   readonly hosts?: number;
+  /** Adds the host 10.0.0.9, which is not among the `hosts`, because it gets no Quorate. */
+  readonly hasOutsider?: boolean;
   /** Packages that the hosts have from their first boot. */
   readonly installed?: readonly string[];
   /** Units that must not start before the test has configured and unmasked them. */
@@ -57,16 +59,18 @@ export interface Writer {
 /** Stock hosts that are installed by the guides, and a client that writes all the time. */
 export class InstallSite {
   readonly hosts: readonly DebianHost[];
+  readonly #all: readonly DebianHost[];
   readonly #life: LabLife;
   readonly #network: Network;
   readonly #secret = randomBytes(32).toString('base64');
   #clients = 0;
   #writer: Writer | null = null;
 
-  private constructor(life: LabLife, network: Network, hosts: readonly DebianHost[]) {
+  private constructor(life: LabLife, network: Network, hosts: readonly DebianHost[], count: number) {
     this.#life = life;
     this.#network = network;
-    this.hosts = hosts;
+    this.#all = hosts;
+    this.hosts = hosts.slice(0, count);
   }
 
   /** `packages`: those that the guide installs, if they are not those for Redis. */
@@ -75,9 +79,10 @@ export class InstallSite {
     const base = await stockDebian(packages, installed);
     const life = beginLab();
     try {
-      // The last host of the network is for the clients.
-      const network = createNetwork(hosts + 1, (n) => `10.0.0.${n + 4}`);
-      const boots = Array.from({ length: hosts }, (_, place) => {
+      // The next host of the network is for the clients.
+      const outsiders = options.hasOutsider === true ? [hosts + 1] : [];
+      const network = createNetwork(hosts + 1 + outsiders.length, (n) => `10.0.0.${n + 4}`);
+      const boots = [...Array(hosts).keys(), ...outsiders].map((place) => {
         const address = network.address(place + 1);
         const name = `ts0${place + 1}`;
         const units = join(life.dir, name, 'over/etc/systemd/system');
@@ -85,7 +90,7 @@ export class InstallSite {
         for (const unit of options.masked ?? []) symlinkSync('/dev/null', join(units, unit));
         return bootHost({ name, address, directory: join(life.dir, name), base, namespace: namespaceName(place + 1) });
       });
-      return new InstallSite(life, network, await Promise.all(boots));
+      return new InstallSite(life, network, await Promise.all(boots), hosts);
     } catch (error) {
       life.close();
       throw error;
@@ -93,7 +98,7 @@ export class InstallSite {
   }
 
   host(address: string): DebianHost {
-    const host = this.hosts.find((each) => each.address === address);
+    const host = this.#all.find((each) => each.address === address);
     if (host === undefined) throw new Error(`no host ${address}`);
     return host;
   }

@@ -19,7 +19,8 @@ export function isTime(name: string): boolean {
 }
 
 export const jobSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('list') }),
+  /** `isManaged`: the monitors take or expire the backups of a repository by themselves. */
+  z.object({ kind: z.literal('list'), isManaged: z.optional(z.boolean()) }),
   /** `configuration` is stored with the backup. With `expires`, the repository's own retention does not apply. */
   z.object({ kind: z.literal('backup'), source: serverSchema, configuration: z.string(), expires: z.boolean() }),
   z.object({ kind: z.literal('expire'), backups: z.array(backup) }),
@@ -55,7 +56,7 @@ export const backupSchema = z.object({
 export type Backup = z.output<typeof backupSchema>;
 
 const resultSchema = z.object({
-  /** Sentences for the operator; for `configuration`, what was stored. */
+  /** Sentences for the operator; for `configuration`, what was stored; for `list`, why this host could take no backup. */
   text: z.string(),
   /** For `list`, oldest first. */
   backups: z.optional(z.array(backupSchema)),

@@ -182,6 +182,9 @@ function problemOf(facts: BackupFacts): string | null {
   if (reason !== null) return `The verification of backup ${tried?.id} of ${group} failed: ${reason}.`;
   const unchecked = whyUnchecked(facts);
   if (unchecked !== null) return `No host can confirm that ${group} can be restored up to now: ${unchecked}.`;
+  for (const [host, { archive, obstacle }] of facts.reports)
+    if (obstacle?.isRepeated === true && isRecent(archive, facts))
+      return `${group} cannot be backed up on ${hostOf(host)}: ${obstacle.text}.`;
   const lastUnixMs = newest(facts)?.startedUnixMs ?? nowUnixMs;
   const isOverdue = nowUnixMs - lastUnixMs > 2 * (settings.interval ?? Number.POSITIVE_INFINITY);
   return isOverdue ? `${group} has not been backed up since ${isoTime(lastUnixMs)}.` : null;
@@ -190,11 +193,13 @@ function problemOf(facts: BackupFacts): string | null {
 /** Null if a host has just seen the archive lead to the present, or if there is no backup to lead from. */
 function whyUnchecked(facts: BackupFacts): string | null {
   if (facts.method !== 'repository' || newest(facts) === undefined) return null;
-  const recent = [...facts.reports.values()].flatMap(({ archive }) =>
-    archive !== null && Math.abs(facts.nowUnixMs - archive.atUnixMs) < CHECKED_MS ? archive : [],
-  );
+  const recent = [...facts.reports.values()].map(({ archive }) => archive).filter((each) => isRecent(each, facts));
   if (recent.some(({ problem }) => problem === null)) return null;
   return latest(recent)?.problem ?? 'the archive has not been checked for five minutes. See ts backup list';
+}
+
+function isRecent(check: Attempt | null, { nowUnixMs }: BackupFacts): check is Attempt {
+  return check !== null && Math.abs(nowUnixMs - check.atUnixMs) < CHECKED_MS;
 }
 
 function lastFailure(facts: BackupFacts): Attempt | undefined {

@@ -21,6 +21,8 @@ const reportSchema = z.object({
   attempt: z.nullable(attemptSchema),
   /** Its last listing of a repository. There is no problem if the archive has led to the present. */
   archive: z.nullable(attemptSchema),
+  /** Why that listing has failed, or why a backup would. It counts if the listing before has found one too. */
+  obstacle: z.nullable(z.object({ text: z.string(), isRepeated: z.boolean() })),
   isBusy: z.boolean(),
 });
 export type BackupReport = z.output<typeof reportSchema>;
@@ -31,6 +33,7 @@ export const EMPTY_REPORT: BackupReport = {
   verifications: {},
   attempt: null,
   archive: null,
+  obstacle: null,
   isBusy: false,
 };
 

@@ -26,6 +26,7 @@ import {
   backupSummary,
   dueJob,
   expiredBackups,
+  expires,
   knownBackups,
   nextHost,
   restoreIn,
@@ -274,7 +275,7 @@ export class Jobs implements JobRunner {
     const isReported = isRoutine(job) || job.kind === 'prepare' || job.kind === 'save';
     if (isReported) this.#report(group, { isBusy: true });
     const result = await this.#execute(group, job, control).catch(errorMessage);
-    const problem = typeof result === 'string' ? result.slice(0, 500).replace(/\.$/, '') : null;
+    const problem = typeof result === 'string' ? asClause(result) : null;
     if (problem === null) log.info({ group, job: job.kind }, 'job done');
     else log.warn({ group, job: job.kind, reason: problem }, 'job failed');
     if (isReported) {
@@ -324,7 +325,8 @@ export class Jobs implements JobRunner {
       if (!this.#mayHaveBackups(config)) return;
       const listedUnixMs = nowUnixMs();
       const control = { signal: new AbortController().signal, onPercent: () => undefined };
-      const listing = this.#execute(group, { kind: 'list' }, control);
+      const isManaged = config.backup?.interval !== undefined || expires(this.#factsOf(config));
+      const listing = this.#execute(group, { kind: 'list', isManaged }, control);
       if (backupMethodOf(config) === 'repository') this.#recordArchive(group, await listing.catch(errorMessage));
       const { backups = [] } = await listing;
       if (!isDeepStrictEqual(backups, this.reports.of(group)?.backups)) this.#report(group, { backups, listedUnixMs });
@@ -337,10 +339,12 @@ export class Jobs implements JobRunner {
   /** `listed` is a string if the listing has failed. */
   #recordArchive(group: string, listed: JobResult | string): void {
     const { gap, unchecked } = (typeof listed === 'string' ? { unchecked: listed } : listed.backups?.at(-1)) ?? {};
-    const problem = (gap ?? unchecked)?.slice(0, 500).replace(/\.$/, '') ?? null;
-    const delayMs = problem === null ? RELIST_REPOSITORY_MS : RELIST_TROUBLED_MS;
+    const problem = asClause(gap ?? unchecked ?? '') || null;
+    const text = asClause(typeof listed === 'string' ? listed : listed.text);
+    const obstacle = text === '' ? null : { text, isRepeated: (this.reports.of(group)?.obstacle ?? null) !== null };
+    const delayMs = problem === null && obstacle?.isRepeated !== false ? RELIST_REPOSITORY_MS : RELIST_TROUBLED_MS;
     this.#relistAtMs.set(group, this.#options.timers.nowMs() + delayMs);
-    this.#report(group, { archive: this.#attempt(problem) });
+    this.#report(group, { archive: this.#attempt(problem), obstacle });
   }
 
   #mayHaveBackups(config: JobConfig): boolean {
@@ -432,6 +436,10 @@ export class Jobs implements JobRunner {
 /** These give way to the others, which an operator is waiting for. */
 function isRoutine({ kind }: Job): boolean {
   return kind === 'backup' || kind === 'verify' || kind === 'expire' || kind === 'discard';
+}
+
+function asClause(reason: string): string {
+  return reason.slice(0, 500).replace(/\.$/, '');
 }
 
 function newDocument({ kind }: Job): JobDocument {

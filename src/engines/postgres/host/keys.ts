@@ -23,6 +23,10 @@ const pgbackrest = z.strictObject({
   stanza: required(plainName, 'The pgBackRest stanza for backups and restores. Its `pg1` must be the local server.'),
   program: withDefault(absolutePath, '/usr/bin/pgbackrest', 'The pgBackRest executable.'),
   config_file: optional(absolutePath, 'the default of pgBackRest', 'Its configuration file.'),
+  repository_shell: optionalList(
+    text('an argument'),
+    'Command and arguments that run a further argument, a command line, on a dedicated repository host, such as `[ssh, pgbackrest@10.0.0.9]`. By default the SSH login of `repo1-host` is used.',
+  ),
   backup_standby: withDefault(
     flag,
     false,
@@ -115,6 +119,8 @@ export const POSTGRES_KEYS = { postgres: z.optional(postgres) };
 export type PostgresGroup = EngineSettings<typeof POSTGRES_KEYS>;
 
 export type PostgresSettings = z.output<typeof postgres>;
+
+export type PgBackRestSettings = z.output<typeof pgbackrest>;
 
 /** A master waits at least this long for a silent standby before it does without it. */
 export const STANDBY_SILENCE_MS = 5000;

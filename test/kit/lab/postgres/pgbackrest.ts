@@ -95,6 +95,6 @@ export function pgbackrest(server: PostgresHost, ...args: readonly string[]): Pr
   );
 }
 
-function commandOf({ home }: PostgresHost): readonly string[] {
+export function commandOf({ home }: PostgresHost): readonly string[] {
   return ['/usr/bin/pgbackrest', `--config=${join(home, 'pgbackrest.conf')}`, '--stanza=main'];
 }

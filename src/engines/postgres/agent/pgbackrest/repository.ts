@@ -4,11 +4,13 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { requireSpace } from '../../../../platform/disk/space.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import type { Backup, JobControl, JobOf } from '../../../contract/jobs.js';
-import type { PostgresSettings } from '../../host/keys.js';
+import type { PgBackRestSettings } from '../../host/keys.js';
 import type { Site } from '../../host/site.js';
 import { offsetOf } from '../../sql/timeline.js';
 import { runProgram } from '../server/run-program.js';
+import { GUIDE, optionsIn, remoteCommand, whyNotReached } from './repository-host.js';
 
 const backupSchema = z.object({
   label: z.string(),
@@ -36,6 +38,8 @@ const infoSchema = z.tuple([
 /** Other codes mean that the stanza is missing or unreadable. */
 const STATUS = { ok: 0, noBackup: 2 };
 
+const WITH_PROGRESS = '--log-level-console=detail';
+
 export interface StoredBackup extends Backup {
   /** Where its WAL ends. */
   readonly timeline: number;
@@ -54,7 +58,7 @@ export interface Catalog {
 export class Repository {
   readonly #site: Site;
   readonly #control: JobControl;
-  readonly #settings: NonNullable<PostgresSettings['pgbackrest']>;
+  readonly #settings: PgBackRestSettings;
 
   constructor(site: Site, control: JobControl) {
     if (site.settings.pgbackrest === undefined)
@@ -106,7 +110,7 @@ export class Repository {
   async backUp(group: string, { configuration, expires }: JobOf<'backup'>, isOnStandby: boolean): Promise<void> {
     const lastFull = (await this.catalog()).backups.findLast(({ type }) => type === 'full');
     const isFull = Date.now() - (lastFull?.startedUnixMs ?? 0) >= (this.#settings.full_interval ?? 0);
-    await this.#runWithProgress([
+    const args = [
       'backup',
       '--repo=1',
       `--type=${isFull ? 'full' : 'diff'}`,
@@ -115,7 +119,8 @@ export class Repository {
       ...(expires ? ['--no-expire-auto'] : []),
       `--annotation=quorate-group=${group}`,
       `--annotation=quorate-configuration=${Buffer.from(configuration).toString('base64url')}`,
-    ]);
+    ];
+    await this.#runWithProgress(await this.#writingCommand([WITH_PROGRESS, ...args]));
   }
 
   /** Removes the oldest full backups with their WAL, as far as neither they nor their dependents are to be kept. */
@@ -123,7 +128,21 @@ export class Repository {
     const { backups } = await this.catalog();
     const oldest = backups.findIndex(({ id }) => !ids.includes(id));
     const count = 1 + backups.slice(oldest + 1).filter(({ type }) => type === 'full').length;
-    await this.#run(['expire', '--repo=1', '--repo1-retention-full-type=count', `--repo1-retention-full=${count}`]);
+    const args = ['expire', '--repo=1', '--repo1-retention-full-type=count', `--repo1-retention-full=${count}`];
+    await this.#runWithProgress(await this.#writingCommand([WITH_PROGRESS, ...args]));
+  }
+
+  /** Why a repository host could not back up the local server, now or as the master; null if it could. Never rejects. */
+  async backupObstacle(): Promise<string | null> {
+    try {
+      const command = await this.#remoteCommand(['--log-level-console=info', 'check', '--no-backup-standby']);
+      if (command === null) return null;
+      const { log, failure } = await this.#logOf(command);
+      const unreached = optionsIn(log).size === 0 ? null : await whyNotReached(log, this.#site.virtualAddresses);
+      return unreached ?? (failure && `pgbackrest check fails on the repository host (${failure}). See ${GUIDE}`);
+    } catch (error) {
+      return errorMessage(error);
+    }
   }
 
   /** Has the primary end its segment, and waits until the archive has it. */
@@ -138,7 +157,7 @@ export class Repository {
     await mkdir(dataDir, { recursive: true });
     await requireSpace(scratch, bytes);
     const oids = [...(await this.describe(id)).tablespaces.keys()];
-    await this.#runWithProgress([
+    const args = [
       'restore',
       '--repo=1',
       `--set=${id}`,
@@ -152,7 +171,8 @@ export class Repository {
       ...(oids.length === 0
         ? ['--reset-tablespace-map']
         : oids.map((oid) => `--tablespace-map=${oid}=${scratch}/tablespaces/${oid}`)),
-    ]);
+    ];
+    await this.#runWithProgress(this.#command([WITH_PROGRESS, ...args]));
     return dataDir;
   }
 
@@ -199,19 +219,35 @@ export class Repository {
     if (Object.values(STATUS).includes(stanza.status.code)) return stanza;
     const [name, { message }] = [this.#settings.stanza, stanza.repo[0]?.status ?? stanza.status];
     throw new Error(
-      `pgBackRest reports "${message.split('\n')[0]}". Check that the repository is available. To create it, run on the master: pgbackrest --stanza=${name} stanza-create`,
+      `pgBackRest reports "${message.split('\n')[0]}". Check that the repository is available. To create it, run on the master, or on the repository host: pgbackrest --stanza=${name} stanza-create`,
     );
   }
 
   #command(args: readonly string[]): readonly string[] {
-    const { program, config_file: file, stanza } = this.#settings;
-    return [
-      program,
-      ...(file === undefined ? [] : [`--config=${file}`]),
-      `--stanza=${stanza}`,
-      '--log-level-stderr=error',
-      ...args,
-    ];
+    const { program, config_file: file } = this.#settings;
+    return [program, ...(file === undefined ? [] : [`--config=${file}`]), ...this.#commonOptions(), ...args];
+  }
+
+  #commonOptions(): readonly string[] {
+    return [`--stanza=${this.#settings.stanza}`, '--log-level-stderr=error'];
+  }
+
+  async #writingCommand(args: readonly string[]): Promise<readonly string[]> {
+    return (await this.#remoteCommand(args)) ?? this.#command(args);
+  }
+
+  async #remoteCommand(args: readonly string[]): Promise<readonly string[] | null> {
+    // Without the name of a file, this command only logs its options.
+    const { log, failure } = await this.#logOf(this.#command(['--log-level-console=info', 'archive-get']));
+    const options = optionsIn(log);
+    if (options.size === 0) throw new Error(failure ?? 'pgBackRest has not logged its options');
+    return remoteCommand(this.#settings, options, [...this.#commonOptions(), ...args]);
+  }
+
+  async #logOf(command: readonly string[]) {
+    const log: string[] = [];
+    const options = { signal: this.#control.signal, onLine: (line: string) => void log.push(line) };
+    return { failure: await runProgram(this.#site, command, options).then(() => null, errorMessage), log };
   }
 
   #run(args: readonly string[]): Promise<string> {
@@ -220,12 +256,12 @@ export class Repository {
     });
   }
 
-  async #runWithProgress(args: readonly string[]): Promise<void> {
+  async #runWithProgress(command: readonly string[]): Promise<void> {
     const { signal, onPercent } = this.#control;
     const onLine = (line: string): void => {
       const percent = /, (\d+)[\d.]*%\)/.exec(line)?.[1];
       if (percent !== undefined) onPercent(Number(percent));
     };
-    await runProgram(this.#site, this.#command(['--log-level-console=detail', ...args]), { signal, onLine });
+    await runProgram(this.#site, command, { signal, onLine });
   }
 }
