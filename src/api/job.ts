@@ -7,11 +7,12 @@ import { boolean, documentSchema, string, numberOrNull, type Infer } from './sch
 export const REQUESTED_JOBS = ['backup', 'verify', 'configuration'] as const;
 
 /** The others are steps of operations. */
-export const JOBS = [...REQUESTED_JOBS, 'prepare', 'save', 'load', 'reinit', 'restart'] as const;
+export const JOBS = [...REQUESTED_JOBS, 'prepare', 'archive', 'save', 'load', 'reinit', 'restart'] as const;
 
 export interface JobRequest {
   readonly kind: (typeof JOBS)[number];
   readonly backup?: string | undefined;
+  readonly delta?: boolean | undefined;
   readonly force?: boolean | undefined;
   readonly dry_run?: boolean | undefined;
 }

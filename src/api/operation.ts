@@ -120,6 +120,7 @@ export interface OperationRequest {
   readonly arbiter?: boolean | undefined;
   readonly backup?: string | undefined;
   readonly settings?: boolean | undefined;
+  readonly delta?: boolean | undefined;
   readonly in_place?: boolean | undefined;
   /** In Unix milliseconds. */
   readonly at?: number | undefined;

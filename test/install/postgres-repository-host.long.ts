@@ -30,11 +30,11 @@ describe('a pgBackRest repository host beside three stock Debian hosts', functio
     await site.settle();
   });
 
-  it('undoes a wrong DELETE', async () => {
+  it('undoes a wrong DELETE with a delta restore', async () => {
     const master = await site.shownMaster();
     const time = await sql(master, 'select clock_timestamp() from pg_sleep(1)');
     await sql(master, 'delete from orders');
-    await master.run(`ts restore --time '${time}' --yes`);
+    await master.run(`ts restore --delta --time '${time}' --yes`);
     for (const host of site.hosts)
       await waitFor('the rows', async () => (await sql(host, 'select count(*) from orders')) === '100000');
     await site.settle();

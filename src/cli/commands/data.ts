@@ -77,6 +77,7 @@ export const DATA_COMMANDS: readonly Entry[] = [
       ...GROUP,
       '--time <time>': 'recover PostgreSQL up to this time',
       '--settings': "also restore the group's shared settings",
+      '--delta': "overwrite a replica's files, to need no second copy",
       ...UNSAVED,
       ...YES,
       ...TIMEOUT,
@@ -84,13 +85,13 @@ export const DATA_COMMANDS: readonly Entry[] = [
       ...JSON_OUTPUT,
     },
     isChange: true,
-    async run(io, { time, settings, ...options }, id) {
+    async run(io, { time, settings, delta, ...options }, id) {
       if ((id === undefined) === (time === undefined) || id?.includes(':') === true) {
         const hint = 'See ts backup list.';
         throw new AppError('E_USAGE', 'give exactly one of: the ID of a backup, latest, --time', { hint });
       }
       const backup = time === undefined ? id : readPastTime(time, (io.nowUnixMs ?? Date.now)());
-      return submit(io, options, { kind: 'restore', backup, settings });
+      return submit(io, options, { kind: 'restore', backup, settings, delta });
     },
   }),
   defineCommand({

@@ -27,7 +27,15 @@ export const jobSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('verify'), backup }),
   z.object({ kind: z.literal('configuration'), backup }),
   /** The steps of a restore. `prepare` changes no server. A null `backup` stands for the local server's own data. */
-  z.object({ kind: z.literal('prepare'), backup: z.nullable(backup), isResumed: z.boolean() }),
+  z.object({
+    kind: z.literal('prepare'),
+    backup: z.nullable(backup),
+    isResumed: z.boolean(),
+    /** For a delta restore, which does overwrite the local server's data: the master that has the same. */
+    master: z.optional(serverSchema),
+  }),
+  /** Gets all the master's data into the WAL archive. If writes have stopped, that takes the place of `save`. */
+  z.object({ kind: z.literal('archive'), isFinal: z.boolean() }),
   z.object({ kind: z.literal('save'), source: serverSchema, configuration: z.string() }),
   z.object({ kind: z.literal('load'), backup: z.nullable(backup) }),
   /** Removes what `prepare` has left, after a restore that has ended or has never begun. */

@@ -6,7 +6,7 @@ import { POSTGRES_KEYS, POSTGRES_PORT, neverSynchronous } from './host/keys.js';
 import { sharedLosses, unsafeParameter } from './host/shared-settings.js';
 
 const SERVER_JOBS = ['prepare', 'save', 'load', 'discard', 'reinit', 'restart'] as const;
-const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration'] as const;
+const REPOSITORY_JOBS = ['list', 'backup', 'expire', 'verify', 'configuration', 'archive'] as const;
 
 export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   name: 'postgres',

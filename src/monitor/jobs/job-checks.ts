@@ -44,6 +44,7 @@ export function backupMethodOf(config: JobConfig): BackupsDocument['method'] {
 /** Throws like `JobRunner.start`. */
 export function jobFor(request: JobRequest, situation: JobSituation): Job {
   const { kind, backup = null } = request;
+  if (kind === 'archive' || request.delta === true) return deltaJob(request, situation);
   if (kind === 'prepare' || kind === 'save' || kind === 'load') return restoreJob(kind, backup, situation);
   if (kind === 'reinit' || kind === 'restart') return serverJob(request, situation);
   const { snapshot, facts, configuration } = situation;
@@ -85,6 +86,22 @@ function restoreJob(kind: 'prepare' | 'save' | 'load', backup: string | null, si
   return kind === 'save'
     ? { kind, source: server, configuration: configuration() }
     : { kind, backup: restore?.backup ?? null };
+}
+
+/** A replica may be overwritten if it could be reinitialized. The master has the best copy until the restore has begun. */
+function deltaJob(request: JobRequest, situation: JobSituation): Job {
+  const [{ kind, backup = null, force }, { config, snapshot }] = [request, situation];
+  if (!serverJobsOf(config).includes('archive'))
+    throw unsupported('--delta needs PostgreSQL with pgBackRest', 'backups.md#postgresql');
+  const isFinal = restoreIn(snapshot) !== undefined;
+  if (kind === 'archive') {
+    if (isFinal) restoreJob('save', null, situation);
+    if (localServerIn(snapshot).server !== snapshot.master) throw new AppError('E_UNSAFE', 'it is not the master');
+    return { kind, isFinal };
+  }
+  if (!isFinal) serverJob({ kind: 'reinit', force }, situation);
+  restoreJob('prepare', backup, situation);
+  return { kind: 'prepare', backup, isResumed: isFinal, master: snapshot.master ?? undefined };
 }
 
 /** A server without an agent must load the data itself. */

@@ -278,6 +278,11 @@ export class Jobs implements JobRunner {
     const problem = typeof result === 'string' ? asClause(result) : null;
     if (problem === null) log.info({ group, job: job.kind }, 'job done');
     else log.warn({ group, job: job.kind, reason: problem }, 'job failed');
+    // A replica stays without data until the files of a delta restore have been discarded.
+    if (job.kind === 'discard' && problem !== null) {
+      this.#discarded.delete(group);
+      this.#quietUntilMs.set(group, this.#options.timers.nowMs() + AFTER_REQUEST_MS);
+    }
     if (isReported) {
       await this.#list(group).catch(() => undefined);
       if (job.kind === 'backup' && !control.signal.aborted) this.#recordBackup(group, problem);

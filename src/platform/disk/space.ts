@@ -8,10 +8,12 @@ import { sizeText } from '../values/measure-text.js';
 /** Left to the servers and the monitor, which may share the file system. */
 const RESERVE_BYTES = 256_000_000;
 
+export class NoSpace extends Error {}
+
 export async function requireSpace(directory: string, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(directory);
   if (bavail * bsize >= bytes + RESERVE_BYTES) return;
-  throw new Error(
+  throw new NoSpace(
     `too little disk space in ${directory}: ${sizeText(bavail * bsize)} free, ${sizeText(bytes + RESERVE_BYTES)} needed`,
   );
 }

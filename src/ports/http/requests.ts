@@ -314,6 +314,8 @@ export const operationBody = {
     backup: z.optional(backupField),
     /** For `restore`: also restores the group's shared settings. */
     settings: switchField,
+    /** For `restore`, with pgBackRest: overwrites the data of a replica, and needs no room for a second copy. */
+    delta: switchField,
     /** For `restart`: restarts the master without a switchover. */
     in_place: switchField,
     /** For `switchover`, which requires it: when to begin, in ISO 8601. */

@@ -24,6 +24,7 @@ import { ServerParameters } from './maintenance/parameters.js';
 import type { Upstream } from './passfile.js';
 import { Listing } from './pgbackrest/listing.js';
 import { isAdopted } from './rejoin/copy-data.js';
+import { overwriteOf } from './rejoin/overwrite.js';
 import { Rejoin } from './rejoin/rejoin.js';
 import { release } from './release.js';
 import { HbaFence } from './server/hba-fence.js';
@@ -273,7 +274,8 @@ export class Agent {
     { job, highestTimeline }: Extract<AgentCommand, { kind: 'job' }>,
     { signal, send }: Call,
   ): Promise<JobResult> {
-    if (job.kind === 'reinit') requireTrusted(job.master, this.#context.site.server, this.#listed());
+    if ('master' in job && job.master !== undefined)
+      requireTrusted(job.master, this.#context.site.server, this.#listed());
     const onPercent = progressReporter((response) => send(response).catch(() => undefined));
     const known = { parameters: this.#parameters, listing: this.#listing, groupName: this.#groupName, highestTimeline };
     const run = () => runJob({ ...this.#context, ...known, signal, onPercent }, job);
@@ -361,6 +363,8 @@ export class Agent {
   #problem(): Problem | null {
     const { site, postmaster, rejoin } = this.#context;
     const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
+    if (overwriteOf(site) !== null)
+      return notReady('ts restore --delta has its files. If that restore has ended, it is cloned within two minutes');
     if (rejoin.isDataUnavailable())
       return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
     if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is inspecting it');

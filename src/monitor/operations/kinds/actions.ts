@@ -77,7 +77,7 @@ interface JobOptions {
   readonly unlessMaster?: ServerId;
 }
 
-/** Runs a job on this host. Only one that changes no server is interrupted. Rejects with E_ENGINE_OPERATION if it fails. */
+/** Runs a job on this host. Only one that can be undone is interrupted. Rejects with E_ENGINE_OPERATION if it fails. */
 export async function runJob(
   context: Context,
   group: string,
@@ -90,7 +90,7 @@ export async function runJob(
       throw new AppError('E_IS_MASTER', `${unlessMaster} has become the master`);
     return jobs.start(group, request);
   }, patienceMs);
-  const isHarmless = request.kind === 'prepare' || request.kind === 'save';
+  const isHarmless = request.kind === 'prepare' || request.kind === 'archive' || request.kind === 'save';
   const job = await jobs.finish(started, { onPercent: setPercent, ...(isHarmless && { signal }) });
   say(job.text);
   return job;

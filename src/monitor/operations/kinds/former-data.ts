@@ -4,6 +4,7 @@
 import * as z from 'zod/mini';
 import { forkOf, type Position, type View } from '../../../../sentinel/index.js';
 import { findLocalServer } from '../../../api/probe.js';
+import { errorMessage } from '../../../platform/errors.js';
 import { pollUntil } from '../../../platform/timers.js';
 import { isAnsweredSince, runJob, type Context } from './actions.js';
 
@@ -22,22 +23,35 @@ const PROBE = { timeoutMs: 2000, everyMs: 25 };
 
 /**
  * Saves the data of this host's server, unless one of the copies is known to contain all of it.
+ * With `mayArchive`, a WAL archive that has all the data counts as a copy.
  * @returns the copies, with the new one if its position is known
  */
 export async function saveUnlessCopied(
   context: Context,
   group: string,
   copies: readonly Position[],
+  { mayArchive }: { readonly mayArchive: boolean },
 ): Promise<readonly Position[]> {
   await context.waitFor(() => (isFenced(context, group) ? null : 'the master is not fenced yet'));
   const before = await probeOwnServer(context, group);
   const position = before?.position ?? null;
   if (position !== null && copies.some((copy) => contains(copy, position))) return copies;
-  await runJob(context, group, { kind: 'save' });
+  if (!mayArchive || !(await isArchived(context, group))) await runJob(context, group, { kind: 'save' });
   const after = await probeOwnServer(context, group);
   if (position === null || after?.position?.lineage !== position.lineage) return copies;
   // A master has every write of its lineage. Its heartbeats still raise the offsets of its replicas.
   return [...copies, before?.role === 'master' ? { ...position, offset: Number.MAX_SAFE_INTEGER } : position];
+}
+
+async function isArchived(context: Context, group: string): Promise<boolean> {
+  try {
+    await runJob(context, group, { kind: 'archive' });
+    return true;
+  } catch (error) {
+    context.signal.throwIfAborted();
+    context.say(`warning: the archive may lack the present data, so its files are kept: ${errorMessage(error)}`);
+    return false;
+  }
 }
 
 function contains(copy: Position, position: Position): boolean {

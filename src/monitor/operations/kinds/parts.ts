@@ -59,6 +59,7 @@ const jobCall = z.object({
   group: z.string(),
   kind: z.enum(JOBS),
   backup: z.optional(z.string()),
+  delta: z.optional(z.boolean()),
   force: z.optional(z.boolean()),
 });
 const memberCall = z.object({

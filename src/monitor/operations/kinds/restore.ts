@@ -5,6 +5,7 @@ import * as z from 'zod/mini';
 import { hostOf, type Restore } from '../../../../sentinel/index.js';
 import { archiveProblem, catalogOf, chooseBackup } from '../../../api/backup-catalog.js';
 import { requireQuorum, type GroupDocument } from '../../../api/group.js';
+import type { JobRequest } from '../../../api/job.js';
 import type { ServerDocument } from '../../../api/server.js';
 import { isTime } from '../../../engines/contract/jobs.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
@@ -44,6 +45,8 @@ const argsSchema = z.object({
   /** The replicas that have begun to copy the new data. */
   copying: z.readonly(z.array(placeSchema)),
   force: z.boolean(),
+  /** The backup is tried over the data of the target, which is a replica, and no copy of the files is kept. */
+  delta: z.boolean(),
   settings: z.nullable(settingsSchema),
 });
 type Args = z.output<typeof argsSchema>;
@@ -55,9 +58,9 @@ const NEWS_MS = 5000;
 
 export const RESTORE = defineKind<Args>({
   role: 'admin',
-  fields: ['group', 'backup', 'settings', 'force'],
+  fields: ['group', 'backup', 'settings', 'delta', 'force'],
   args: argsSchema,
-  async plan({ group: selected, backup: given, settings: hasSettings, force = false }, services) {
+  async plan({ group: selected, backup: given, settings: hasSettings, delta = false, force = false }, services) {
     const [group, name] = [selectGroup(services, selected), required(given, 'backup')];
     const { backup, warnings } = await findBackup(services, group, name);
     const hasArchive = backup.method === 'repository';
@@ -65,8 +68,9 @@ export const RESTORE = defineKind<Args>({
       const hint = `The last backup before that time is ${backup.id}.`;
       throw new AppError('E_USAGE', '--time needs PostgreSQL with pgBackRest', { hint });
     }
+    if (delta && !hasArchive) throw new AppError('E_USAGE', '--delta needs PostgreSQL with pgBackRest');
     const holders = byPreference(group).filter(({ host }) => backup.hosts.includes(host));
-    const target = holders.find(mayBeMaster) ?? holders[0];
+    const target = delta ? replicaAmong(holders) : (holders.find(mayBeMaster) ?? holders[0]);
     if (target === undefined) {
       const hint = 'Copy its directory to the same place on such a host.';
       throw new AppError('E_NO_BACKUP', `backup ${backup.id} is on no host with a server`, { hint });
@@ -75,11 +79,12 @@ export const RESTORE = defineKind<Args>({
     const point = isTime(name) ? zonedTime(Date.parse(name)) : 'what the WAL archive has now, without any later commit';
     const source =
       hasArchive && name !== backup.id ? point : `backup ${backup.id} of ${zonedTime(Date.parse(backup.started_at))}`;
-    const wanted = { backup: hasArchive ? name : backup.id, force, settings: stored?.settings ?? null };
+    const wanted = { backup: hasArchive ? name : backup.id, force, delta, settings: stored?.settings ?? null };
     const { lines, ...plan } = await planOf(services, group, target, wanted);
     const loss = `${group.group} will be restored to ${source} (${sizeText(backup.bytes)}).`;
+    const losses = [loss, ...(delta ? deltaLosses(plan.args) : [])];
     const title = `restore ${group.group} to ${wanted.backup}`;
-    return { ...plan, title, lines: [...warnings, ...lines, ...(stored?.lines ?? [])], losses: [loss] };
+    return { ...plan, title, lines: [...warnings, ...lines, ...(stored?.lines ?? [])], losses };
   },
   steps,
 });
@@ -90,7 +95,7 @@ export const ADOPT = defineKind<Args>({
   args: argsSchema,
   async plan({ group: selected, host, force = false }, services) {
     const { group, server } = selectServer(services, selected, host);
-    const plan = await planOf(services, group, server, { backup: null, force, settings: null });
+    const plan = await planOf(services, group, server, { backup: null, force, delta: false, settings: null });
     const loss = `The data of ${server.server} will become that of ${group.group}.`;
     return { ...plan, title: `adopt the data of ${server.server}`, losses: [loss] };
   },
@@ -117,11 +122,27 @@ async function findBackup(services: Services, document: GroupDocument, name: str
   return { backup, warnings: catalog.warnings.concat(problem ?? []).map((warning) => `warning: ${warning}`) };
 }
 
+function replicaAmong(servers: readonly ServerDocument[]): ServerDocument {
+  const replicas = servers.filter((each) => each.role === 'replica' && isInService(each) && mayBeMaster(each));
+  const replica = replicas.find(({ status }) => status.kind === 'ok') ?? replicas[0];
+  if (replica !== undefined) return replica;
+  throw new AppError('E_UNSAFE', '--delta needs a healthy replica to overwrite, and a master that keeps the data', {
+    hint: `${UNCHANGED} See ts show server. Otherwise make room for a second copy, and restore without --delta.`,
+  });
+}
+
+function deltaLosses({ target, saved }: Args): readonly string[] {
+  return [
+    `The data of ${target.server} will be overwritten first, while ${saved.server} keeps working. If the backup turns out to be unusable, that replica is cloned again.`,
+    'The present data will remain only in the WAL archive, until its backup expires, and without unlogged tables.',
+  ];
+}
+
 async function planOf(
   services: Services,
   document: GroupDocument,
   server: ServerDocument,
-  wanted: Pick<Args, 'backup' | 'force' | 'settings'>,
+  wanted: Pick<Args, 'backup' | 'force' | 'delta' | 'settings'>,
 ): Promise<Omit<Plan<Args>, 'title'>> {
   requireQuorum(document);
   if (!mayBeMaster(server)) {
@@ -130,15 +151,15 @@ async function planOf(
       hint: `Nothing was changed. Run CONFIG SET replica-priority 100 on it for the time of this command${copying}.`,
     });
   }
-  const [{ group }, { backup }, target] = [document, wanted, placeOf(services, server)];
-  await services.remote.checkJob(target.monitor, { group, kind: 'prepare', backup: backup ?? undefined });
+  const [{ group }, { backup, delta }, target] = [document, wanted, placeOf(services, server)];
+  await services.remote.checkJob(target.monitor, { group, ...preparing(wanted) });
   const others = document.servers.filter((each) => each !== server);
   const replicas = others.filter(({ local_monitor }) => local_monitor !== null).map((each) => placeOf(services, each));
   const saved = savedIn(services, document, { target, backup });
   const args = { ...wanted, group, target, saved, replicas, copies: [], secured: [], copying: [] };
   const lines = [
     'Writes stop, and clients are disconnected.',
-    ...(savesData(args) ? [`The present data is saved from ${saved.server}.`] : []),
+    ...(savesData(args) ? [`The present data is ${delta ? 'archived' : 'saved'} from ${saved.server}.`] : []),
     `${target.server} ${backup === null ? '' : 'loads the backup, and '}becomes master.`,
     ...(others.length === 0 ? [] : [`The data of ${others.map(idOf).join(', ')} is replaced with a copy.`]),
     ...(movesMaster(args) ? [`A switchover makes ${saved.server} master.`] : []),
@@ -187,30 +208,29 @@ function endingOf({ group }: Pick<Args, 'group'>): Work<object> {
 }
 
 function steps(args: Args): readonly Step<Args>[] {
-  const { group, target, saved, backup, replicas, copies, secured, force } = args;
+  const { group, target, saved, backup, replicas, copies, secured, force, delta } = args;
+  const recloning = delta ? ` If ${target.server} was overwritten, it is cloned again.` : '';
   const stopping = { undo: endingOf(args), patienceMs: STOPPED_MS };
-  const intact = { ...stopping, leaves: 'The restore has ended, and no data was replaced.' };
+  const intact = { ...stopping, leaves: `The restore has ended, and no data was replaced.${recloning}` };
   const doubtful = {
     ...stopping,
-    leaves: `The restore has ended. The group continues with the best data that its servers have, which may be the former or the new: check it. The former data is saved on ${hostOf(saved.monitor)}.`,
+    leaves: `The restore has ended. The group continues with the best data that its servers have, which may be the former or the new: check it. The former data is ${delta ? 'still' : 'saved'} on ${hostOf(saved.monitor)}.`,
   };
   const securing = ({ server, monitor }: Place): Step<Args> => ({
     ...intact,
     title: `Checking that the data of ${server} is saved`,
     hosts: [monitor],
     isSkipped: server === saved.server,
-    run: async (context) =>
-      context.amend({ copies: await saveUnlessCopied(context, group, copies), secured: [...secured, server] }),
+    async run(context) {
+      const mayArchive = delta && server === saved.server;
+      const all = await saveUnlessCopied(context, group, copies, { mayArchive });
+      context.amend({ copies: all, secured: [...secured, server] });
+    },
     ...(force && { warning: (error: AppError) => `the present data was not saved: ${error.message}` }),
     leaves: `${intact.leaves} To restore without saving the present data, add --force.`,
   });
   return [
-    {
-      title: backup === null ? `Checking ${target.server}` : `Trying the backup on ${hostOf(target.monitor)}`,
-      hosts: [target.monitor],
-      run: (context) => prepare(context, args),
-      leaves: UNCHANGED,
-    },
+    ...trialSteps(args, delta ? `The group keeps its data.${recloning}` : UNCHANGED),
     {
       ...intact,
       title: `Stopping the writes of ${group}`,
@@ -224,7 +244,7 @@ function steps(args: Args): readonly Step<Args>[] {
       patienceMs: NEWS_MS,
       warning: ({ message }: AppError) => `the data of ${replica.server} was not checked: ${message}`,
     })),
-    { ...securing(target), ...(backup === null && { isSkipped: true }) },
+    { ...securing(target), ...((backup === null || delta) && { isSkipped: true }) },
     {
       ...doubtful,
       title: `Loading the data on ${target.server}`,
@@ -238,6 +258,23 @@ function steps(args: Args): readonly Step<Args>[] {
       run: (context) => promote(context, args),
     },
     ...laterSteps(args),
+  ];
+}
+
+function trialSteps(args: Args, leaves: string): readonly Step<Args>[] {
+  const { group, target, saved, backup, delta } = args;
+  // A master that tries the backup itself does this as well.
+  const archiving: Step<Args> = {
+    title: `Archiving the last commits of ${saved.server}`,
+    hosts: [saved.monitor],
+    run: (context) => runJob(context, group, { kind: 'archive' }),
+    warning: ({ message }) => `the archive may lack the last commits: ${message}`,
+    leaves: UNCHANGED,
+  };
+  const title = backup === null ? `Checking ${target.server}` : `Trying the backup on ${hostOf(target.monitor)}`;
+  return [
+    ...(delta ? [archiving] : []),
+    { title, hosts: [target.monitor], run: (context) => runJob(context, group, preparing(args)), leaves },
   ];
 }
 
@@ -287,8 +324,8 @@ function laterSteps(args: Args): readonly Step<Args>[] {
   ];
 }
 
-function prepare(context: Context, { group, backup }: Args): Promise<unknown> {
-  return runJob(context, group, { kind: 'prepare', backup: backup ?? undefined });
+function preparing({ backup, delta, force }: Pick<Args, 'backup' | 'delta' | 'force'>): JobRequest {
+  return { kind: 'prepare', backup: backup ?? undefined, delta, force };
 }
 
 function record(context: Context, { group, target, saved, backup }: Args, step: Restore['step']): Promise<string> {
@@ -318,7 +355,7 @@ async function load(context: Context, args: Args): Promise<void> {
   await context.retry(async () => isLoaded() || record(context, args, 'loading'));
   if (isLoaded()) return;
   // An interrupted load may have used up what the first step has prepared.
-  if (context.isRepeated) await prepare(context, args);
+  if (context.isRepeated) await runJob(context, args.group, preparing(args));
   await runJob(context, args.group, { kind: 'load' });
   await context.retry(() => record(context, args, 'loaded'));
 }

@@ -1,31 +1,37 @@
-// Recovers a backup in a scratch directory, to verify it or to prepare a restore. The real server is not touched.
+// Recovers a backup in a scratch directory, to verify it or to prepare a restore. Only a delta restore touches the
+// real server.
 
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod/mini';
+import type { ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import { whileSpaceLasts } from '../../../../platform/disk/space.js';
+import { NoSpace, requireSpace, whileSpaceLasts } from '../../../../platform/disk/space.js';
 import { parseJson } from '../../../../platform/json.js';
 import { countText } from '../../../../platform/values/measure-text.js';
 import { isoTime } from '../../../../platform/values/times.js';
 import { isTime } from '../../../contract/jobs.js';
-import { openLocal, using } from '../../host/connect.js';
-import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
+import { openLocal, queryServer, using } from '../../host/connect.js';
+import { readOrEmpty, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { invalidDatabases, listInDatabases } from '../../host/databases.js';
 import { missingRole } from '../../host/role.js';
 import type { Site } from '../../host/site.js';
 import { namesText } from '../../sql/differences.js';
-import { readerOf } from '../../sql/facts.js';
+import { followedBy, isStreaming, readerOf } from '../../sql/facts.js';
 import { firstValue, type Session } from '../../sql/session.js';
-import { ancestryOf, lsnOf, segmentOffset } from '../../sql/timeline.js';
+import { ancestryOf, lsnOf, segmentOffset, type WalLocation } from '../../sql/timeline.js';
 import { checkContinuity } from '../pgbackrest/continuity.js';
 import { latestTimeline, planRecovery, type RecoveryPlan } from '../pgbackrest/recovery-plan.js';
 import { Repository, type Catalog } from '../pgbackrest/repository.js';
+import { isAdopted, keepLocalConfig } from '../rejoin/copy-data.js';
 import { requireMovable, tablespacesOf } from '../rejoin/data-files.js';
+import { beginOverwrite, endOverwrite, overwriteOf } from '../rejoin/overwrite.js';
+import { forgetProgress } from '../server/archive-status.js';
 import { UNUSED_TIMELINE, historyFile, replaceFile, timelinesIn } from '../server/files.js';
 import { SERVER_PROGRAMS, killAll } from '../server/processes.js';
 import { readControl } from '../server/run-program.js';
+import { archiveNow } from './archive-now.js';
 import type { JobContext } from './context.js';
 import { scratchLog, withScratchServer, type ScratchServer } from './scratch-server.js';
 
@@ -49,22 +55,33 @@ interface Recovered extends Prepared {
 
 type Settings = ScratchServer['settings'];
 
+interface RecoveryContext extends JobContext {
+  /** For a delta restore, the master that has the data of this standby too; otherwise null. */
+  readonly master: ServerId | null;
+}
+
 export function scratchDir({ workDir }: Site): string {
   return join(workDir, 'scratch');
 }
 
-/** A killed agent may have left a server in it. */
 export async function removeScratch(site: Site): Promise<void> {
-  await killAll(join(scratchDir(site), 'data'), SERVER_PROGRAMS, site.timers);
-  await rm(preparedFile(site), { force: true });
+  await stopScratch(site);
+  await endOverwrite(site, scratchDir(site));
   await rm(scratchDir(site), { recursive: true, force: true });
+}
+
+/** A killed agent may have left a server or pgBackRest in it. */
+async function stopScratch(site: Site): Promise<void> {
+  await killAll(join(scratchDir(site), 'data'), SERVER_PROGRAMS, site.timers);
+  await killAll(scratchDir(site), ['pgbackrest'], site.timers);
+  await rm(preparedFile(site), { force: true });
 }
 
 export async function verifyBackup(context: JobContext, id: string): Promise<string> {
   const repository = new Repository(context.site, context);
   const { corrupt } = await repository.describe(id);
   if (corrupt.length > 0) throw new Error(`the server had wrong page checksums in ${namesText(corrupt)}`);
-  const { text } = await recover(context, id, { fsync: 'off' });
+  const { text } = await recover({ ...context, master: null }, id, { fsync: 'off' });
   await removeScratch(context.site);
   const catalog = await repository.catalog();
   if (catalog.backups.at(-1)?.id !== id) return text;
@@ -74,27 +91,21 @@ export async function verifyBackup(context: JobContext, id: string): Promise<str
 }
 
 /** Leaves a stopped database on a new timeline, which the monitors can log in to. */
-export async function prepareRestore(context: JobContext, name: string): Promise<string> {
+export async function prepareRestore(context: JobContext, name: string, master: ServerId | null): Promise<string> {
   const { site } = context;
   // Without a primary, the archive is all there is.
-  if ((name === 'latest' || isTime(name)) && (await commitNothing(context)))
-    await new Repository(site, context).awaitArchive().catch(() => undefined);
-  const prepared = await recover(context, name, {});
+  if (name === 'latest' || isTime(name)) await archiveNow(context, ARCHIVE_MS).catch(() => undefined);
+  const prepared = await recover({ ...context, master }, name, {}).catch((cause: unknown) => {
+    if (!(cause instanceof NoSpace) || master !== null) throw cause;
+    throw new Error(`${cause.message}. To need no second copy, add --delta`, { cause });
+  });
   for (const location of Object.values(prepared.tablespaces)) await mkdir(location, { recursive: true });
   await requireMovable(site);
   await replaceFile(preparedFile(site), JSON.stringify(prepared));
   return prepared.text;
 }
 
-/** Recovery stops at a time only when it meets a later commit. Resolves with false if the server is not a primary. */
-export async function commitNothing({ sessions }: JobContext): Promise<boolean> {
-  try {
-    await sessions.slow().query('select txid_current()');
-    return true;
-  } catch {
-    return false;
-  }
-}
+const ARCHIVE_MS = 10_000;
 
 /** Null if there is no such database, or if a failover has taken its timeline since. */
 export function preparedRestore({ site, highestTimeline }: JobContext, name: string): Prepared | null {
@@ -112,9 +123,9 @@ function preparedFile(site: Site): string {
 }
 
 /** Leaves nothing after a failure. */
-async function recover(context: JobContext, name: string, settings: Settings): Promise<Prepared> {
-  const { site } = context;
-  await removeScratch(site);
+async function recover(context: RecoveryContext, name: string, settings: Settings): Promise<Prepared> {
+  const { site, master } = context;
+  await (master !== null && overwriteOf(site) !== null ? stopScratch(site) : removeScratch(site));
   try {
     const watched = { directory: site.workDir, signal: context.signal, timers: site.timers };
     return await whileSpaceLasts(watched, (signal) => recoverIntact({ ...context, signal }, name, settings));
@@ -134,7 +145,7 @@ async function recover(context: JobContext, name: string, settings: Settings): P
  * Recovery to a time replays everything before the first later commit. If that is a DROP DATABASE, the files are gone by
  * then. A second recovery finds the position of the last earlier commit, and a third one ends with it.
  */
-async function recoverIntact(context: JobContext, name: string, more: Settings): Promise<Prepared> {
+async function recoverIntact(context: RecoveryContext, name: string, more: Settings): Promise<Prepared> {
   const upTo = (target: Settings) => restoreAndReplay(context, name, { ...target, ...more });
   if (!isTime(name)) return upTo(name === 'latest' ? {} : END_OF_BACKUP);
   const first = await upTo({ recovery_target_time: isoTime(Date.parse(name)).replace('T', ' ').replace('Z', '+00') });
@@ -151,19 +162,21 @@ async function recoverIntact(context: JobContext, name: string, more: Settings):
 
 const END_OF_BACKUP = { recovery_target: 'immediate' };
 
-async function restoreAndReplay(context: JobContext, name: string, more: Settings): Promise<Recovered> {
-  const { site, groupName } = context;
+async function restoreAndReplay(context: RecoveryContext, name: string, more: Settings): Promise<Recovered> {
+  const { site, groupName, master } = context;
   const repository = new Repository(site, context);
   const catalog = await repository.catalog();
   const histories = await repository.histories(catalog);
   const archived = latestTimeline(catalog.backups, histories);
-  const ancestry = await primarysAncestry(site, catalog);
+  const ancestry = await primarysAncestry(context, catalog);
   const replaced = latestTimeline(catalog.backups, histories, ancestry);
   const plan = planRecovery(name, catalog.backups, histories, replaced);
   const { group = groupName, tablespaces } = await repository.describe(plan.backup.id);
   if (group !== groupName) throw new Error(`${plan.backup.id} belongs to the group ${group}`);
   requireKnownTablespaces(site, tablespaces);
-  const dataDir = await repository.restore(plan.backup, scratchDir(site));
+  if (master !== null && overwriteOf(site) === null) await takeStandbysFiles(context, master, plan.backup.bytes);
+  const locations = overwriteOf(site)?.locations ?? null;
+  const dataDir = await repository.restore(plan.backup, scratchDir(site), locations);
   await prepareRecovery({ ...site, dataDir }, plan, histories, Math.max(context.highestTimeline, archived));
   const settings = { ...recoverySettings(plan), restore_command: repository.restoreCommand(dataDir), ...more };
   return withScratchServer(context, { dataDir, directory: scratchDir(site), settings }, async (session, scratch) => {
@@ -183,26 +196,51 @@ async function restoreAndReplay(context: JobContext, name: string, more: Setting
       timeline,
       replaced,
       archived,
-      tablespaces: Object.fromEntries(tablespaces),
+      tablespaces: { ...Object.fromEntries(tablespaces), ...locations },
       end: lsnOf(begin),
       ...content,
     };
   });
 }
 
-/** The timelines of the local server; null unless it runs as a primary of the repository's database. */
-async function primarysAncestry(site: Site, { systemId }: Catalog): Promise<readonly number[] | null> {
+/** The timelines of the given master, or of the local server; null unless that is a primary of the repository's database. */
+async function primarysAncestry(
+  { site, master }: RecoveryContext,
+  { systemId }: Catalog,
+): Promise<readonly number[] | null> {
   try {
-    return await using(openLocal(site, { isReplication: true }), async (session) => {
-      const reader = readerOf(session);
-      const [{ is_standby }, location] = [await reader.facts(), await reader.location()];
-      return is_standby || Number(location.systemId) !== systemId
-        ? null
-        : location.ancestry.map(({ number }) => number);
-    });
+    const location = await (master === null
+      ? using(openLocal(site, { isReplication: true }), primarysLocation)
+      : queryServer(site, master, primarysLocation));
+    return location !== null && Number(location.systemId) === systemId
+      ? location.ancestry.map(({ number }) => number)
+      : null;
   } catch {
     return null;
   }
+}
+
+async function primarysLocation(session: Session): Promise<WalLocation | null> {
+  const reader = readerOf(session);
+  return (await reader.facts()).is_standby ? null : reader.location();
+}
+
+/** The monitor's view may be old. Only a standby that streams from a primary is known not to have the best data. */
+async function takeStandbysFiles(context: JobContext, master: ServerId, bytes: number): Promise<void> {
+  const { site, sessions, rejoin, signal } = context;
+  const size = await using(openLocal(site), (session) =>
+    session.query('select sum(pg_database_size(oid)) from pg_database'),
+  );
+  await requireSpace(site.workDir, Math.max(0, bytes - Number(firstValue(size))));
+  const [theirs, facts] = [await queryServer(site, master, primarysLocation), await sessions.facts()];
+  if (!isAdopted(site) || theirs?.systemId !== systemIdOf(site) || followedBy(facts) !== master || !isStreaming(facts))
+    throw new Error(`${site.server} does not stream from the primary ${master}, so its data is not overwritten`);
+  signal.throwIfAborted();
+  await rejoin.whileStopped(async () => {
+    await keepLocalConfig(site);
+    await beginOverwrite(site, scratchDir(site));
+    forgetProgress(site);
+  });
 }
 
 /** The replay of CREATE TABLESPACE would write into the files of the real server. */

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ServerId } from '../../../../../sentinel/index.js';
+import type { JobOf } from '../../../contract/jobs.js';
 import { queryServer } from '../../host/connect.js';
 import { contentOf, isBeingRestored, readOrEmpty, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { missingSettings } from '../../host/required-settings.js';
@@ -12,14 +13,15 @@ import { readerOf } from '../../sql/facts.js';
 import { historyName } from '../../sql/timeline.js';
 import { discardClone } from '../clone/clone-directory.js';
 import { countHosts } from '../maintenance/context.js';
+import { checkContinuity } from '../pgbackrest/continuity.js';
 import { withReplacement } from '../pgbackrest/recovery-plan.js';
+import { Repository } from '../pgbackrest/repository.js';
 import {
   adoptionFile,
   isAdopted,
   isUnusable,
+  keepLocalConfig,
   makeStandby,
-  saveLocalConfig,
-  savedFiles,
   unusableMarker,
 } from '../rejoin/copy-data.js';
 import {
@@ -30,21 +32,15 @@ import {
   setDataAside,
   useWalDirectory,
 } from '../rejoin/data-files.js';
+import { endOverwrite } from '../rejoin/overwrite.js';
 import { forgetProgress, saveProgress } from '../server/archive-status.js';
 import { flush, historyFile, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
 import { fitSettings } from '../server/launch.js';
 import { forgetOwnTimeline } from '../server/local-wal.js';
 import { runProgram } from '../server/run-program.js';
+import { archiveNow, commitNothing } from './archive-now.js';
 import type { JobContext } from './context.js';
-import {
-  admitMonitors,
-  commitNothing,
-  isInstalled,
-  preparedRestore,
-  removeScratch,
-  scratchDir,
-  type Prepared,
-} from './recovery.js';
+import { admitMonitors, isInstalled, preparedRestore, removeScratch, scratchDir, type Prepared } from './recovery.js';
 import { awaitStart } from './restart.js';
 import { withScratchServer } from './scratch-server.js';
 
@@ -53,8 +49,21 @@ export async function saveData(context: JobContext): Promise<void> {
   const { site } = context;
   await requireMovable(site);
   // So a later restore can return to the moment before this one.
-  await commitNothing(context);
+  await commitNothing(context).catch(() => undefined);
   await replaceFile(keepMarker(site), '');
+}
+
+const ARCHIVE_MS = 30_000;
+
+/** Rejects unless the repository has all the data of this primary. */
+export async function archiveData(context: JobContext, { isFinal }: JobOf<'archive'>): Promise<string> {
+  const { site } = context;
+  const [repository, time] = [new Repository(site, context), await archiveNow(context, ARCHIVE_MS)];
+  const { gap, unchecked } = await checkContinuity(site, repository, await repository.catalog());
+  if ((gap ?? unchecked) !== undefined) throw new Error(gap ?? unchecked);
+  if (!isFinal) return '';
+  await rm(keepMarker(site), { force: true });
+  return `The former data is in the archive. To return to it: ts restore --delta --time ${time}`;
 }
 
 function keepMarker({ workDir }: Site): string {
@@ -69,6 +78,7 @@ export async function loadRestore(context: JobContext, name: string): Promise<st
   const text = await rejoin.whileStopped(async () => {
     const saved = isInstalled(site) ? '' : await retire(site, true);
     if (!isInstalled(site)) await install(site, prepared);
+    await endOverwrite(site, scratchDir(site));
     await saveProgress(site, { file: historyName(prepared.archived + 1), segment: '' });
     await acceptDatabase(site);
     return saved;
@@ -127,6 +137,7 @@ export async function loadOwnData(context: JobContext): Promise<void> {
 export async function reinitialize({ site, rejoin }: JobContext, master: ServerId): Promise<string> {
   const facts = await queryServer(site, master, (session) => readerOf(session).facts());
   if (facts.is_standby) throw new Error(`${master} is not a primary`);
+  await removeScratch(site);
   const text = await rejoin.whileStopped(() => retire(site, existsSync(keepMarker(site)) || !isAdopted(site)));
   rejoin.begin(master, 'cloning', null);
   return text;
@@ -134,11 +145,7 @@ export async function reinitialize({ site, rejoin }: JobContext, master: ServerI
 
 /** Empties the data directory. Says where its database is, if that is kept. */
 async function retire(site: Site, isKept: boolean): Promise<string> {
-  if (isAdopted(site) && !isUnusable(site)) {
-    await saveLocalConfig(site);
-    // A restore by hand leaves it there. With it, the new standby would find that restore's timeline, and fail to start.
-    await setOffline({ ...site, dataDir: savedFiles(site) }, { restore_command: null });
-  }
+  if (isAdopted(site) && !isUnusable(site)) await keepLocalConfig(site);
   await discardClone(site);
   const aside = isKept ? await setDataAside(site) : await removeData(site).then(() => null);
   await rm(keepMarker(site), { force: true });

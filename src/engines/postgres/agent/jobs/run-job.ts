@@ -5,7 +5,7 @@ import type { Job, JobOf, JobResult } from '../../../contract/jobs.js';
 import { Repository } from '../pgbackrest/repository.js';
 import type { JobContext } from './context.js';
 import { prepareRestore, preparedRestore, removeScratch, verifyBackup } from './recovery.js';
-import { checkOwnData, loadOwnData, loadRestore, reinitialize, saveData } from './replace-data.js';
+import { archiveData, checkOwnData, loadOwnData, loadRestore, reinitialize, saveData } from './replace-data.js';
 import { restartServer } from './restart.js';
 
 /** Rejects with the reason for a failure. */
@@ -26,6 +26,8 @@ export async function runJob(context: JobContext, job: Job): Promise<JobResult> 
       return { text: await verifyBackup(context, job.backup) };
     case 'prepare':
       return { text: await prepare(context, job) };
+    case 'archive':
+      return { text: await archiveData(context, job) };
     case 'save':
       await saveData(context);
       return { text: '' };
@@ -53,7 +55,9 @@ async function backUp(
   return `Backup ${id} of ${site.server} (${sizeText(bytes)}) is in the pgBackRest repository.`;
 }
 
-async function prepare(context: JobContext, { backup, isResumed }: JobOf<'prepare'>): Promise<string> {
+async function prepare(context: JobContext, { backup, isResumed, master }: JobOf<'prepare'>): Promise<string> {
   if (backup === null) return checkOwnData(context).then(() => '');
-  return (isResumed ? preparedRestore(context, backup)?.text : undefined) ?? prepareRestore(context, backup);
+  return (
+    (isResumed ? preparedRestore(context, backup)?.text : undefined) ?? prepareRestore(context, backup, master ?? null)
+  );
 }

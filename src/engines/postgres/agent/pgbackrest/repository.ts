@@ -145,23 +145,28 @@ export class Repository {
     }
   }
 
-  /** Has the primary end its segment, and waits until the archive has it. */
-  async awaitArchive(): Promise<void> {
-    await this.#run(['check', '--archive-timeout=10']);
-  }
-
-  /** Replaces `scratch`, and returns the data directory in it. Whatever pgbackrest.conf says, nothing else is written. */
-  async restore({ id, bytes }: Backup, scratch: string): Promise<string> {
+  /**
+   * Replaces `scratch`, and returns the data directory in it. Whatever pgbackrest.conf says, nothing else is written.
+   * With `locations`, only the files that differ are replaced, there and in those tablespaces, which are given by OID.
+   */
+  async restore(
+    { id, bytes }: Backup,
+    scratch: string,
+    locations: Readonly<Record<string, string>> | null = null,
+  ): Promise<string> {
     const dataDir = join(scratch, 'data');
-    await rm(scratch, { recursive: true, force: true });
+    // The WAL may be a link to another disk.
+    const obsolete = locations === null ? [scratch] : ['pg_wal', 'postmaster.pid'].map((name) => join(dataDir, name));
+    for (const path of obsolete) await rm(path, { recursive: true, force: true });
     await mkdir(dataDir, { recursive: true });
-    await requireSpace(scratch, bytes);
+    await requireSpace(scratch, locations === null ? bytes : 0);
     const oids = [...(await this.describe(id)).tablespaces.keys()];
     const args = [
       'restore',
       '--repo=1',
       `--set=${id}`,
       '--type=none',
+      ...(locations === null ? [] : ['--delta']),
       `--pg1-path=${dataDir}`,
       `--spool-path=${scratch}/spool`,
       '--no-link-all',
@@ -170,9 +175,9 @@ export class Repository {
       '--reset-db-exclude',
       ...(oids.length === 0
         ? ['--reset-tablespace-map']
-        : oids.map((oid) => `--tablespace-map=${oid}=${scratch}/tablespaces/${oid}`)),
+        : oids.map((oid) => `--tablespace-map=${oid}=${locations?.[oid] ?? `${scratch}/tablespaces/${oid}`}`)),
     ];
-    await this.#runWithProgress(this.#command([WITH_PROGRESS, ...args]));
+    await this.#runWithProgress(this.#command([WITH_PROGRESS, ...args]), scratch);
     return dataDir;
   }
 
@@ -256,12 +261,12 @@ export class Repository {
     });
   }
 
-  async #runWithProgress(command: readonly string[]): Promise<void> {
+  async #runWithProgress(command: readonly string[], cwd = this.#site.workDir): Promise<void> {
     const { signal, onPercent } = this.#control;
     const onLine = (line: string): void => {
       const percent = /, (\d+)[\d.]*%\)/.exec(line)?.[1];
       if (percent !== undefined) onPercent(Number(percent));
     };
-    await runProgram(this.#site, command, { signal, onLine });
+    await runProgram(this.#site, command, { signal, onLine, cwd });
   }
 }

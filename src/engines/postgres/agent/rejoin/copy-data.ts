@@ -137,6 +137,13 @@ export async function makeStandby(
   await startsAsStandby(target);
 }
 
+/** For a database that is about to be replaced by another. */
+export async function keepLocalConfig(site: Site): Promise<void> {
+  await saveLocalConfig(site);
+  // A restore by hand leaves it there. With it, the new standby would find that restore's timeline, and fail to start.
+  await setOffline({ ...site, dataDir: savedFiles(site) }, { restore_command: null });
+}
+
 export async function saveLocalConfig(site: Site): Promise<void> {
   await rm(savedFiles(site), { recursive: true, force: true });
   for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {

@@ -99,7 +99,7 @@ export async function removeData(site: Directories): Promise<void> {
 }
 
 /** One rename takes the database out of use. Returns whether `to` has one now, which an interrupted call may have left. */
-async function vacate(site: Directories, to: string): Promise<boolean> {
+export async function vacate(site: Directories, to: string): Promise<boolean> {
   if (contentOf(site) === 'nothing') return existsSync(to);
   requireDirectory(site);
   await noteWalDirectory(site);

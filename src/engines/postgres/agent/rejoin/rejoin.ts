@@ -24,6 +24,7 @@ import {
   removeLeftovers,
   rewind,
 } from './copy-data.js';
+import { overwriteOf } from './overwrite.js';
 import { Placeholder } from './placeholder.js';
 import { fitSettings } from '../server/launch.js';
 
@@ -81,7 +82,7 @@ export class Rejoin {
   /** `timeline` is the last one replayed if the server has diverged; otherwise null. */
   begin(master: ServerId, method: CopyProgress['method'], timeline: number | null): void {
     const { site, log } = this.#options;
-    if (this.#isReplacing) return;
+    if (this.#isReplacing || overwriteOf(site) !== null) return;
     const job = { copy: { master, method, percent: 0 }, control: new AbortController() };
     this.#job?.control.abort();
     this.#job = job;

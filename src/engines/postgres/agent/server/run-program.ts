@@ -8,6 +8,8 @@ import { programOf, type Site } from '../../host/site.js';
 export interface ProgramOptions {
   /** Kills the program. */
   readonly signal?: AbortSignal;
+  /** Default: the work directory. */
+  readonly cwd?: string;
   /** Streams stdout instead of collecting it. */
   readonly onLine?: (line: string) => void;
   readonly onPercent?: (percent: number) => void;
@@ -22,9 +24,9 @@ export async function runProgram(
   [name = '', ...args]: readonly string[],
   options: ProgramOptions = {},
 ): Promise<string> {
-  const { signal, onLine, onPercent } = options;
+  const { signal, cwd = site.workDir, onLine, onPercent } = options;
   const child = spawn(programOf(site, name), args, {
-    cwd: site.workDir,
+    cwd,
     env: PROGRAM_ENVIRONMENT,
     stdio: ['ignore', 'pipe', 'pipe'],
     signal,
