@@ -22,6 +22,7 @@ export const HOST_FINDING_KINDS = [
   'rotation-unfinished',
   'release-unfinished',
   'certificate-expiring',
+  'port-in-use',
   'kubernetes',
 ] as const;
 

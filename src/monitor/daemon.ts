@@ -64,6 +64,7 @@ import { Operations } from './operations/operations.js';
 import { createServices } from './operations/kinds/parts.js';
 import { Releases } from './release/releases.js';
 import { CertificateWatch } from './cluster/certificate-watch.js';
+import { portFinding } from './cluster/host-findings.js';
 import { RootRequests } from './cluster/root-requests.js';
 import { Rotation } from './rotation/rotation.js';
 import { AddressBook } from '../platform/endpoint/address-book.js';
@@ -117,6 +118,8 @@ export class Daemon {
   readonly #joining: Joining;
   readonly #releases: Releases;
   readonly #certificates: CertificateWatch;
+  /** Those of `monitor.patroni_ports` that another program has. */
+  readonly #awaitedPorts = new Set<number>();
   readonly #machines: Machines;
   readonly #jobs: Jobs;
   readonly #operations: Operations;
@@ -196,6 +199,11 @@ export class Daemon {
   config(): MonitorConfig {
     return this.#applier.config();
   }
+
+  readonly notePort = (port: number, isAwaited: boolean): void => {
+    this.#awaitedPorts[isAwaited ? 'add' : 'delete'](port);
+    this.#applier.report();
+  };
 
   spareDescriptors(): number {
     return this.#applier.spareDescriptors();
@@ -409,6 +417,7 @@ export class Daemon {
       otherFindings: () => [
         ...this.#rotation.findings(),
         ...this.#certificates.findings(),
+        ...[...this.#awaitedPorts].map(portFinding),
         ...(this.#pod?.findings() ?? []),
       ],
       onGroups: (names) => this.#events.setGroups(names),

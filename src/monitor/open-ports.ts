@@ -148,7 +148,7 @@ async function createHttpPorts(
   };
   const forPatroni = (config.patroniPorts ?? [])
     .map((patroni) => ({ ...main, host: patroni.listen ?? host, port: patroni.port, patroni, tls: optionalTls }))
-    .map((each) => awaitingPort(createHttpServer(each), options.timers, options.log));
+    .map((each) => awaitingPort(createHttpServer(each), { ...options, onChange: options.daemon.notePort }));
   return { servers: [createHttpServer(main), ...forPatroni], sources: [metrics, lag, scheduler] };
 }
 

@@ -50,7 +50,7 @@ export interface ApplierOptions {
   readonly onReceivers: (receivers: readonly ReceiverConfig[]) => void;
   /** Called whenever the file has been compared with what is in force. */
   readonly onReport: () => void;
-  /** Those of a rotation, of the servers' certificates, and of a pod. */
+  /** Those of a rotation, of the servers' certificates, of the ports, and of a pod. */
   readonly otherFindings: () => readonly HostFinding[];
   readonly hasInterface: (name: string) => boolean;
   readonly timers: Timers;

@@ -57,6 +57,11 @@ export function unallowedText(lines: readonly string[], file: HostFile): string 
   return `root has not allowed the monitor to fence or move ${keysText(lines)}. ${remedy}`;
 }
 
+export function portFinding(port: number): HostFinding {
+  const text = `another program has port ${port}, so the monitor cannot answer Patroni's health checks. Find it with ss -ltnp sport = ${port}, and stop it. If it is Patroni, repeat ts setup or ts join there instead`;
+  return finding('port-in-use', text);
+}
+
 function nameFindings({ unresolved }: HostFacts): readonly HostFinding[] {
   return [true, false].flatMap((isKnown) => {
     const names = unresolved.filter(({ address }) => (address !== null) === isKnown).map(({ name }) => name);

@@ -8,14 +8,25 @@ import type { HttpServer } from './server.js';
 /** Much shorter than the interval of a load balancer's checks. */
 const RETRY_MS = 100;
 
+export interface AwaitingOptions {
+  readonly timers: Timers;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  /** Called when the wait begins, and when the port is open. */
+  readonly onChange: (port: number, isAwaited: boolean) => void;
+}
+
 /** Its `listen` resolves although the port is in use, so that the monitor runs meanwhile. */
-export function awaitingPort(server: HttpServer, timers: Timers, log: Pick<Log, 'info' | 'warn'>): HttpServer {
+export function awaitingPort(server: HttpServer, { timers, log, onChange }: AwaitingOptions): HttpServer {
   const { port } = server;
   let cancel: Cancel | null = null;
   let attempt = Promise.resolve();
+  const onOpen = (): void => {
+    log.info({ port }, 'port taken over');
+    onChange(port, false);
+  };
   const retry = (): void => {
     cancel = timers.after(RETRY_MS, () => {
-      attempt = server.listen().then(() => log.info({ port }, 'port taken over'), retry);
+      attempt = server.listen().then(onOpen, retry);
     });
   };
   return {
@@ -24,6 +35,7 @@ export function awaitingPort(server: HttpServer, timers: Timers, log: Pick<Log, 
       server.listen().catch((error: unknown) => {
         if (!(error instanceof AppError) || error.code !== 'E_PORT_IN_USE') throw error;
         log.warn({ port }, 'port in use: waiting until it is free');
+        onChange(port, true);
         retry();
       }),
     close: async () => {

@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
@@ -6,6 +7,7 @@ import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { explainFailures, Fleet } from '../../kit/fleet/fleet.js';
 import { PostgresPair } from '../../kit/fleet/postgres-pair.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 const STATS = '127.0.5.9:7000';
 const OPTIONS = 'option httpchk\n  http-check send meth OPTIONS uri';
@@ -81,6 +83,16 @@ describe('HAProxy with a configuration for Patroni', () => {
     await waitForBackends({ master: 1, standby: 2, synchronous: 2 });
     await fleet.settle('orders');
     await fleet.order(1, 'switchover');
+    await waitForBackends({ master: 2, standby: 1, synchronous: 1 });
+  });
+
+  it('finds the standby again once another program has given up its port, which the status names meanwhile', async () => {
+    const isNamed = async () => (await fleet.ts(2, 'status')).said.includes('another program has port 8008');
+    await fleet.monitors.get(1)?.stop(3000);
+    const other = createServer((socket) => socket.destroy()).listen(8008, fleet.address(1));
+    await fleet.monitors.get(1)?.restart();
+    await waitFor('the warning', isNamed, 30_000).finally(() => void other.close());
+    await waitFor('its end', async () => !(await isNamed()), 30_000);
     await waitForBackends({ master: 2, standby: 1, synchronous: 1 });
   });
 });

@@ -143,7 +143,13 @@ describe('the HTTP server', () => {
       nodeTcp.listen(server, { host: other.host, port }).catch(() => {
         throw new AppError('E_PORT_IN_USE', 'in use');
       });
-    const awaited = awaitingPort({ port, listen, close: async () => void server.close() }, timers, listLog(lines));
+    const changes: boolean[] = [];
+    const options = {
+      timers,
+      log: listLog(lines),
+      onChange: (_: number, isAwaited: boolean) => changes.push(isAwaited),
+    };
+    const awaited = awaitingPort({ port, listen, close: async () => void server.close() }, options);
     await awaited.listen();
     timers.advance(100);
     await waitFor('another attempt', () => timers.waiting().length === 1);
@@ -152,6 +158,7 @@ describe('the HTTP server', () => {
     timers.advance(100);
     await awaited.close();
     expect(lines).to.deep.equal(['warn: port in use: waiting until it is free', 'info: port taken over']);
+    expect(changes).to.deep.equal([true, false]);
   });
 
   it('rejects with E_LISTEN when the address does not belong to this host', async () => {
