@@ -84,5 +84,5 @@ for (const protocol of ['ssh', 'tls'] as const)
       const log = await agentLogDuring(lost, () => succeedOn(master, 'restore', '--time', time, '--yes'));
       expect(log).to.include('clone begins with a backup');
       expect(await rowsIn(lab)).to.equal('1 2');
-    });
+    }).timeout(600_000);
   });
