@@ -28,6 +28,8 @@ export class HttpConnection extends Duplex implements LimitedConnection {
   readonly localPort: number | undefined;
   /** Set once the client has been authorized to make a change. */
   isTrusted = false;
+  /** The response to its latest request. */
+  response: { readonly headersSent: boolean } | null = null;
   readonly #socket: Socket;
   readonly #scheduler: Scheduler;
   readonly #connectionLimits: ConnectionLimits;
@@ -174,16 +176,20 @@ export class HttpConnection extends Duplex implements LimitedConnection {
   }
 
   #closeIfIdle(): void {
-    const timeoutMs = this.isTrusted ? IDLE_TIMEOUTS_MS.authorized : IDLE_TIMEOUTS_MS.anonymous;
+    const isWaiting = this.isTrusted || this.response?.headersSent === false;
+    const timeoutMs = isWaiting ? IDLE_TIMEOUTS_MS.waiting : IDLE_TIMEOUTS_MS.anonymous;
     const idleMs = this.#timers.nowMs() - this.#activeAtMs;
     if (idleMs >= timeoutMs) this.destroy();
-    else this.#cancelIdleTimer = this.#timers.after(timeoutMs - idleMs, () => this.#closeIfIdle());
+    else
+      this.#cancelIdleTimer = this.#timers.after(Math.min(timeoutMs - idleMs, IDLE_TIMEOUTS_MS.anonymous), () =>
+        this.#closeIfIdle(),
+      );
   }
 }
 
 const EMPTY = Buffer.alloc(0);
-/** An authorized client gets longer, because nothing is sent while a change is in progress. */
-const IDLE_TIMEOUTS_MS = { anonymous: 10_000, authorized: 90_000 };
+/** Nothing is sent while a change is in progress, or while a slow repository lists its backups. */
+const IDLE_TIMEOUTS_MS = { anonymous: 10_000, waiting: 90_000 };
 const [CR, LF] = [13, 10];
 
 /** The index after the first empty line, or the length if there is none. A body may be split anywhere. */

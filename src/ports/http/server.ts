@@ -45,6 +45,9 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
   const server = createServer({ ...LIMITS, noDelay: false, requireHostHeader: false }, app);
   server.maxHeadersCount = 64;
   const closeConnections = interceptConnections(server, given);
+  server.on('request', ({ socket }, response) => {
+    if (socket instanceof HttpConnection) socket.response = response;
+  });
   server.on('clientError', (cause, socket) => handleClientError(cause, socket, options.limits));
   server.on('connect', (_request, socket) => refuse(socket, NOT_A_PROXY));
   server.on('checkExpectation', (_request, response) => refuseRequest(response, 417, 'unsupported Expect header'));
