@@ -144,7 +144,7 @@ export async function keepLocalConfig(site: Site): Promise<void> {
   await setOffline({ ...site, dataDir: savedFiles(site) }, { restore_command: null });
 }
 
-export async function saveLocalConfig(site: Site): Promise<void> {
+async function saveLocalConfig(site: Site): Promise<void> {
   await rm(savedFiles(site), { recursive: true, force: true });
   for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {
     await cp(join(site.dataDir, name), join(savedFiles(site), name), { verbatimSymlinks: true });
@@ -152,7 +152,7 @@ export async function saveLocalConfig(site: Site): Promise<void> {
   }
 }
 
-export function savedFiles({ workDir }: Site): string {
+function savedFiles({ workDir }: Site): string {
   return join(workDir, 'own-settings');
 }
 
