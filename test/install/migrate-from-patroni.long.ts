@@ -278,7 +278,8 @@ describe('three stock Debian hosts with two synchronous standbys and vip-manager
     await resume(site.host('10.0.0.6'), 'no action. I am (ts02), a secondary, and following a leader (ts01)');
     const key = await leader.run(`curl -s 127.0.0.1:2379/v2/keys${KEY}`);
     expect(Number(/"ttl":(\d+)/.exec(key)?.[1]), key).to.be.above(80_000);
-    expect([await primaries(), await leader.run(SYNC)]).to.deep.equal([['10.0.0.5'], '2 (ts02,ts03)\n']);
+    expect(await primaries()).to.deep.equal(['10.0.0.5']);
+    expect(await leader.run(SYNC)).to.be.oneOf(['2 (ts02,ts03)\n', '2 (ts03,ts02)\n']);
   });
 
   it('wait for both standbys while only one has joined', async () => {
