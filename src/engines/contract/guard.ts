@@ -12,6 +12,11 @@ export interface Guard {
    * the reason. `onLost` is called if the guard exits before the next call. Never rejects.
    */
   arm(deadline: Deadline | null, onLost: (reason: string) => void): Promise<string | null>;
+  /**
+   * Starts a guard that does not know the server yet, and changes no deadline. Resolves with null once the guard would
+   * answer `arm` promptly, and otherwise with the reason. Never rejects.
+   */
+  prepare?(): Promise<string | null>;
 }
 
 /** On the `hostNowMs` clock, so that a delayed request cannot extend a lease. */

@@ -16,6 +16,11 @@ export class GuardProgram implements Enforcer {
     this.#timers = timers;
   }
 
+  /** Null once the guard would answer promptly, and otherwise the reason. Never rejects. */
+  async start(server: ServerId): Promise<string | null> {
+    return (await this.#guardOf(server).prepare?.()) ?? null;
+  }
+
   /** Never rejects. Wait for one command before the next. */
   async send(command: WatchdogCommand, onLost: (reason: string) => void): Promise<FenceOutcome> {
     // The deadline of a previous run stays in force, and a guard keeps no monitor out.

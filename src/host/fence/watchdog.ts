@@ -14,6 +14,8 @@ export interface Enforcer {
   readonly kind: 'filter' | 'guard' | 'device';
   /** Never rejects. `onLost` is called if the command ceases to be enforced before the next one. */
   send(command: WatchdogCommand, onLost: (reason: string) => void): Promise<FenceOutcome>;
+  /** For a program that starts on demand. Resolves with null once it runs, and otherwise with the reason. */
+  start?(server: ServerId): Promise<string | null>;
 }
 
 export interface WatchdogOptions {
@@ -117,10 +119,15 @@ export class Watchdog {
   }
 
   async #sendAll(): Promise<void> {
-    for (let command = this.#due(); command !== null; command = this.#due()) {
+    const { program, timers } = this.#options;
+    for (let due = this.#due(); due !== null; due = this.#due()) {
+      // A start can outlast a lease. The renewal from before the start would then fence a master that has a later one.
+      const obstacle = due.kind === 'renew' && program.start !== undefined ? await program.start(due.server) : null;
+      const command = this.#wanted?.kind === 'renew' && this.#wanted.server === due.server ? this.#wanted : due;
       this.#sent = command;
-      const leftMs = untilOf(command) - this.#options.timers.nowMs();
-      this.#record(command, await this.#options.program.send(command, (reason) => this.#onLost(reason)));
+      const leftMs = untilOf(command) - timers.nowMs();
+      const onLost = (reason: string): void => this.#onLost(reason);
+      this.#record(command, obstacle === null ? await program.send(command, onLost) : failed(obstacle));
       if (command.kind === 'renew') this.#leadMs = leadOf(leftMs);
     }
     this.#sending = null;

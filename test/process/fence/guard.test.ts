@@ -112,6 +112,14 @@ describe('the guard of a Redis server', () => {
     await Promise.all([hung.kill('SIGKILL'), rejecting.kill('SIGKILL'), sleeping]);
   });
 
+  it('spares a master whose lease was renewed while the guard was starting', async () => {
+    const [server, watchdog] = [await start(), watchdogOf()];
+    watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() });
+    watchdog.follow({ kind: 'renew', server: server.id, untilMs: timers.nowMs() + 600_000 });
+    await waitFor('an armed guard', () => watchdog.whyNotArmed() === null);
+    expect(await server.cli('SET', 'k', 'v')).to.equal('OK');
+  });
+
   it('is replaced when it dies, and the new one enforces the same lease on the current process @long', async () => {
     const server = await start({ args: ['rename-command CONFIG ""'] });
     const untilMs = await renew(watchdogOf(), server, 2 * LEASE_MS);

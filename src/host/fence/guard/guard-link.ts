@@ -32,6 +32,8 @@ export class GuardLink {
   readonly #waiting = new Map<number, (failure: string | null) => void>();
   /** By server: whom to tell when the guard exits. */
   readonly #listeners = new Map<string, (reason: string) => void>();
+  /** The servers for which the current guard has carried out an order. */
+  readonly #known = new Set<string>();
   #startedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: GuardLinkOptions) {
@@ -45,12 +47,14 @@ export class GuardLink {
         this.#listeners.set(server, onLost);
         return this.#send(server, { deadline, refusal: refusal() });
       },
+      prepare: async () => (this.#known.has(server) ? null : this.#send(server, { refusal: refusal() })),
     };
   }
 
   /** Disarms a server that has no watchdog any more. Starts no guard for that, and succeeds if none is running. */
   async forget(server: string): Promise<string | null> {
     this.#listeners.delete(server);
+    this.#known.delete(server);
     const found = await open(this.#options.socket);
     if (typeof found === 'string') return null;
     const failure = await this.#ask(this.#adopt(found), server, null);
@@ -60,9 +64,13 @@ export class GuardLink {
 
   async #send(server: string, order: GuardRequest['order']): Promise<string | null> {
     const socket = await (this.#connection ??= this.#connect());
-    if (typeof socket !== 'string') return this.#ask(socket, server, order);
-    this.#connection = null;
-    return socket;
+    if (typeof socket === 'string') {
+      this.#connection = null;
+      return socket;
+    }
+    const failure = await this.#ask(socket, server, order);
+    if (failure === null) this.#known.add(server);
+    return failure;
   }
 
   #ask(socket: Socket, server: string, order: GuardRequest['order']): Promise<string | null> {
@@ -99,6 +107,7 @@ export class GuardLink {
     const listeners = [...this.#listeners.values()];
     this.#connection = null;
     this.#listeners.clear();
+    this.#known.clear();
     for (const resolve of this.#waiting.values()) resolve(EXITED);
     for (const listener of listeners) listener(EXITED);
   }

@@ -61,6 +61,11 @@ export class GuardProcess {
     const guarded = this.#servers.get(server) ?? new GuardedServer(server, order.refusal, this.#options);
     this.#servers.set(server, guarded);
     guarded.refusal = order.refusal;
+    if (order.deadline === undefined) {
+      // The renewal of a running deadline must not wait for the search.
+      if (!guarded.countdown.isRunning) await guarded.identify();
+      return null;
+    }
     guarded.countdown.set(order.deadline);
     if (order.deadline === null) {
       // A failover would wait for this search. One runs at a time, so that no renewal waits for many.

@@ -12,8 +12,8 @@ export const requestSchema = z.object({
   id: z.number(),
   /** As `quorate-process` knows it. */
   server: z.string().check(z.regex(/^[\da-fA-F:.*[\]]+:\d{1,5}$/)),
-  /** Without a deadline the guard is disarmed. Null also makes it forget the server. */
-  order: z.nullable(z.object({ deadline: z.nullable(deadlineSchema), refusal: refusalSchema })),
+  /** A null deadline disarms the guard, and an absent one changes none. A null order makes it forget the server. */
+  order: z.nullable(z.object({ deadline: z.nullish(deadlineSchema), refusal: refusalSchema })),
 });
 
 export type GuardRequest = z.output<typeof requestSchema>;
