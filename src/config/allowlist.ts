@@ -7,7 +7,7 @@ import { splitAddress } from '../platform/endpoint/host-port.js';
 import { assignsAddresses, type MonitorConfig } from './config.js';
 import { isOwnAddress, ownInterfaces, type Interfaces } from '../platform/endpoint/own-address.js';
 import { listenerOf } from '../platform/endpoint/resolver.js';
-import { readIfExists } from '../platform/files/read-if-exists.js';
+import { readIfExists } from '../platform/files/optional-file.js';
 import { allowlistFile } from '../platform/processes/launcher.js';
 
 /** One item per line: the local servers, their virtual addresses, and the watchdog device. */

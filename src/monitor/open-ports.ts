@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createAudit } from '../net/client-limits/audit.js';
 import { boundAddress } from '../platform/endpoint/resolver.js';
-import { readIfExists } from '../platform/files/read-if-exists.js';
+import { readIfExists } from '../platform/files/optional-file.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import { shareOf } from '../net/client-limits/connection-limits.js';
 import { createClientLimits } from '../net/client-limits/limits.js';

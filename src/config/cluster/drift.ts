@@ -9,7 +9,7 @@ import { decodeRevision, groupNameOf, type Revision } from './revision.js';
 import type { GroupConfig, MonitorConfig } from '../config.js';
 import { describeIssue, type Issue } from '../file/problem.js';
 import { readFileSync } from 'node:fs';
-import { readIfExists } from '../../platform/files/read-if-exists.js';
+import { readIfExists } from '../../platform/files/optional-file.js';
 import { journalOf, stateIn } from '../../store/state-reader.js';
 import { parseSource } from '../file/source.js';
 

@@ -1,7 +1,7 @@
 // Asks systemd about the units of other programs.
 
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readOrEmpty } from '../files/optional-file.js';
 
 export interface Unit {
   readonly name: string;
@@ -24,7 +24,7 @@ export function unitsNamed(pattern: string): readonly Unit[] {
 
 /** The service in which a process runs. */
 export function unitOfProcess(pid: number): Unit | undefined {
-  const name = /\/([\w@:.\\-]+\.service)$/m.exec(linesOf(`/proc/${pid}/cgroup`).join('\n'))?.[1];
+  const name = /\/([\w@:.\\-]+\.service)$/m.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1];
   return name === undefined ? undefined : unitsNamed(name)[0];
 }
 
@@ -34,17 +34,12 @@ export function lineIn(
   pattern: RegExp,
 ): { readonly place: string; readonly text: string } | undefined {
   return files
-    .flatMap((file) => linesOf(file).map((text, index) => ({ place: `${file}:${index + 1}`, text })))
+    .flatMap((file) =>
+      readOrEmpty(file)
+        .split('\n')
+        .map((text, index) => ({ place: `${file}:${index + 1}`, text })),
+    )
     .find(({ text }) => pattern.test(text));
-}
-
-/** An environment file may be optional, and a process may exit at any moment. */
-function linesOf(file: string): readonly string[] {
-  try {
-    return readFileSync(file, 'utf8').split('\n');
-  } catch {
-    return [];
-  }
 }
 
 function parseUnit(text: string): Unit {

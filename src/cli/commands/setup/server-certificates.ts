@@ -10,7 +10,7 @@ import { permittedBy, readPermits } from '../../../config/permits.js';
 import { ISSUED_PREFIX, type IssuedFiles, type Preparation } from '../../../engines/contract/setup.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { readIfExists } from '../../../platform/files/read-if-exists.js';
+import { readIfExists } from '../../../platform/files/optional-file.js';
 import { remove } from '../../../platform/files/steps.js';
 import { canSign, createKey, isCurrent, issueCertificate, type Authority } from './authority.js';
 import { localPortOf, readAuthority, replaceRootFile, setupOf, tlsFile, type Host } from './host.js';

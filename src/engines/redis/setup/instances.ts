@@ -1,9 +1,10 @@
 // Finds the Redis and Valkey servers of this host by their processes. A server overwrites its command line, so its
 // configuration file is the one that it names in INFO, or else the one with its port.
 
-import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import { unitOfProcess } from '../../../platform/processes/systemd-units.js';
 import { parseInfo } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
@@ -67,11 +68,12 @@ interface ServerProcess {
 function serverProcesses(): readonly ServerProcess[] {
   // The fields are those of proc_net(5): the local address, the state 0A for listening, and the inode.
   const listening = ['tcp', 'tcp6'].flatMap((table) => [
-    ...textAt(`/proc/self/net/${table}`).matchAll(/^ *\d+: \w+:(\w+) \S+ 0A(?: +\S+){5} +(\d+)/gm),
+    ...readOrEmpty(`/proc/self/net/${table}`).matchAll(/^ *\d+: \w+:(\w+) \S+ 0A(?: +\S+){5} +(\d+)/gm),
   ]);
   return entriesOf('/proc').flatMap((pid) => {
-    const status = /^\d+$/.test(pid) ? textAt(`/proc/${pid}/status`) : '';
-    if (!/^Name:\s+(?:redis|valkey)-server/.test(status) || /sentinel]/.test(textAt(`/proc/${pid}/cmdline`))) return [];
+    const status = /^\d+$/.test(pid) ? readOrEmpty(`/proc/${pid}/status`) : '';
+    if (!/^Name:\s+(?:redis|valkey)-server/.test(status) || /sentinel]/.test(readOrEmpty(`/proc/${pid}/cmdline`)))
+      return [];
     const open = new Set(entriesOf(`/proc/${pid}/fd`).map((fd) => linkAt(`/proc/${pid}/fd/${fd}`)));
     const ports = listening.flatMap(([, port, inode]) => (open.has(`socket:[${inode}]`) ? Number(`0x${port}`) : []));
     return ports.length === 0 ? [] : { pid, uid: Number(/^Uid:\s+(\d+)/m.exec(status)?.[1]), ports };
@@ -81,7 +83,7 @@ function serverProcesses(): readonly ServerProcess[] {
 /** Any user can start a process with that name, so a file counts only if it or its directory belongs to that user. */
 async function instanceOf({ pid, uid, ports }: ServerProcess): Promise<Instance> {
   const port = Math.min(...ports);
-  const host = /^\S+ ([\d.]+):\d/.exec(textAt(`/proc/${pid}/cmdline`))?.[1] ?? '127.0.0.1';
+  const host = /^\S+ ([\d.]+):\d/.exec(readOrEmpty(`/proc/${pid}/cmdline`))?.[1] ?? '127.0.0.1';
   const directories = ['/etc/redis', '/etc/valkey', linkAt(`/proc/${pid}/cwd`)];
   const nearby = directories.flatMap((each) => entriesOf(each).map((name) => join(each, name)));
   const told = await fileOf(() => ({ host, port }), null);
@@ -111,10 +113,6 @@ function orElse<T>(read: () => T, otherwise: T): T {
   } catch {
     return otherwise;
   }
-}
-
-function textAt(path: string): string {
-  return orElse(() => readFileSync(path, 'utf8'), '');
 }
 
 function linkAt(path: string): string {

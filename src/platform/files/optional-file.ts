@@ -6,3 +6,12 @@ import { existsSync, readFileSync } from 'node:fs';
 export function readIfExists(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
+
+/** Empty if the file cannot be read for any reason, as when the process that /proc describes has just exited. */
+export function readOrEmpty(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}
