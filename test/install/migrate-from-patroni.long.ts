@@ -159,9 +159,8 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   it("keep their primary if Patroni is told to fail over, is resumed, and the primary's host reboots", async () => {
     for (const member of ['ts02', 'ts03']) await leader.attempt(`${CTL} failover --force --candidate ${member}`);
-    const etcd = (path: string, body: string) => leader.run(`curl -s 127.0.0.1:2379/v3/${path} -d '{${body}}'`);
-    const [, lease] = /"lease":("\d+")/.exec(await etcd('kv/range', `"key": "${btoa(KEY)}"`)) ?? [];
-    expect(await etcd('lease/timetolive', `"ID": ${lease}`)).to.include('"grantedTTL":"86400"');
+    const key = await leader.run(`curl -s 127.0.0.1:2379/v3/kv/range -d '{"key": "${btoa(KEY)}"}'`);
+    expect(key).to.include(btoa('ts01')).and.not.include('"lease"');
     await leader.run(`${CTL} edit-config --force -s pause=null`);
     for (const host of site.hosts.slice(1)) await host.until(`! grep -q pause ${DATA}/patroni.dynamic.json`);
     await leader.reboot();
@@ -178,6 +177,17 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     for (const { script } of guideSteps(BACK, [])) await leader.run(script);
     await awaitBackends(leader);
     expect([await postmasters(), await leader.run(`${CTL} show-config`)]).to.deep.equal([processes, dynamic]);
+  });
+
+  it('return to Patroni by the guide if the first host is lost', async () => {
+    const host = site.host('10.0.0.6');
+    await Promise.all([site.follow(INSTALL), host.run('apt-get install -y etcd-client')]);
+    await leader.run(`ts setup --from ${FILE} --yes`);
+    await leader.powerOff();
+    const [restore] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
+    await host.until(`${restore}`);
+    await host.run(`etcdctl del ${KEY}; ${CTL} resume`);
+    await write();
   });
 });
 
@@ -301,7 +311,7 @@ describe('three stock Debian hosts with two synchronous standbys and vip-manager
   it('keep one primary, and its standbys, if Patroni is resumed', async () => {
     await resume(site.host('10.0.0.6'), 'no action. I am (ts02), a secondary, and following a leader (ts01)');
     const key = await leader.run(`curl -s 127.0.0.1:2379/v2/keys${KEY}`);
-    expect(Number(/"ttl":(\d+)/.exec(key)?.[1]), key).to.be.above(80_000);
+    expect(Number(/"ttl":(\d+)/.exec(key)?.[1]), key).to.be.above(1_000_000_000);
     expect(await primaries()).to.deep.equal(['10.0.0.5']);
     expect(await leader.run(SYNC)).to.be.oneOf(['2 (ts02,ts03)\n', '2 (ts03,ts02)\n']);
   });

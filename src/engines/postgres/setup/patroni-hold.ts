@@ -9,7 +9,7 @@ import type { Predecessor } from '../../contract/setup.js';
 import { SLOT_PREFIX } from '../host/site.js';
 import { runProgram } from './installations.js';
 import { withSession } from './local.js';
-import { listMembers, patronictl, readDynamic, type Dynamic, type Member } from './patroni-member.js';
+import { leaderKey, listMembers, patronictl, readDynamic, type Dynamic, type Member } from './patroni-member.js';
 import { isOn } from './patroni-file.js';
 
 /** The key of the dynamic configuration that keeps the operator's values, for the way back. */
@@ -18,11 +18,12 @@ const DEFAULTS = { ttl: 30, maximum_lag_on_failover: 1_048_576 };
 
 /**
  * A paused Patroni leaves its leader key behind when it exits. While the key lasts, the standbys follow that server and
- * hold no election. Patroni derives its TCP keepalive interval from `ttl`, and the kernel refuses a much longer one.
+ * hold no election, not even for `patronictl failover`. This covers the time until the key is made permanent. Patroni
+ * derives its TCP keepalive interval from `ttl`, and the kernel refuses a much longer one.
  */
 const LASTING_KEY = { ttl: 86_400 };
 
-/** Every standby exceeds this lag, so none is a candidate even after the key has expired. */
+/** Every standby exceeds this lag, so none is a candidate for a switchover, or if the key is lost. */
 const NO_CANDIDATE = { maximum_lag_on_failover: Number.MIN_SAFE_INTEGER };
 
 /** Whether a takeover of the member's cluster has begun. */
@@ -112,6 +113,7 @@ export function retirementOf(member: Member): Predecessor['retirement'] {
     // Unless it is paused, Patroni stops PostgreSQL when it exits.
     await pause(member);
     await runProgram(['systemctl', 'stop', name]);
+    await leaderKey(member, 'keep');
     if (ownsAllSlots(readDynamic(member))) await withSession(member.local, (session) => session.query(DROP_COPIES));
     await runProgram(['systemctl', 'disable', name]);
   };

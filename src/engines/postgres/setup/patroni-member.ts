@@ -4,11 +4,11 @@ import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { errorMessage } from '../../../platform/errors.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import { parseJson } from '../../../platform/json.js';
 import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
 import { asUser } from '../../../platform/users.js';
 import { refusal } from '../../contract/setup.js';
-import { readOrEmpty } from '../host/data-directory.js';
 import { runProgram } from './installations.js';
 import type { Local } from './local.js';
 import { isPatroniFile, readPatroniFile, type PatroniFile } from './patroni-file.js';
@@ -64,9 +64,38 @@ export async function listMembers(member: Member): Promise<z.output<typeof listS
   }
 }
 
-/** It knows the addresses and credentials of the configuration store, and is installed beside `patroni`. */
-export function patronictl({ local, file, unit }: Member, ...args: readonly string[]): Promise<string> {
+/** It knows the addresses and credentials of the configuration store. */
+export function patronictl(member: Member, ...args: readonly string[]): Promise<string> {
+  return runProgram([patronictlOf(member), '--config-file', member.file.path, ...args], member.local.owner);
+}
+
+/** It is installed beside `patroni`. */
+function patronictlOf({ unit }: Member): string {
   const program = unit.command.find((word) => /^\/.*\/patroni$/.test(word));
-  const command = program === undefined ? 'patronictl' : join(dirname(program), 'patronictl');
-  return runProgram([command, '--config-file', file.path, ...args], local.owner);
+  return program === undefined ? 'patronictl' : join(dirname(program), 'patronictl');
+}
+
+/**
+ * No command of patronictl writes the leader key, so this uses its library. As a client of that kind, Patroni has no
+ * lease in version 3 of etcd's API, and its keys never expire. In version 2 they need a time.
+ */
+const LEADER_KEY_SCRIPT = `
+import sys
+from patroni.config import Config
+from patroni.dcs import get_dcs
+config = dict(Config(sys.argv[1], validator=None).copy(), patronictl=True)
+store = get_dcs(config)
+leader = store.get_cluster().leader
+if sys.argv[2] == 'keep' and leader and leader.name == config['name']:
+    if type(store).__name__ == 'Etcd':
+        store.set_ttl(50 * 365 * 86400)
+    if not store.take_leader():
+        sys.exit('etcd has not stored the leader key')
+`;
+
+/** `keep` makes the leader key permanent if this member, whose Patroni must be stopped, holds it. `read` rehearses that. */
+export async function leaderKey(member: Member, action: 'read' | 'keep'): Promise<void> {
+  const script = await runProgram(['sh', '-c', 'head -c 200 "$(command -v "$0")"', patronictlOf(member)]);
+  const interpreter = /^#! *(.*python.*)/.exec(script)?.[1]?.trim().split(/ +/) ?? ['python3'];
+  await runProgram([...interpreter, '-c', LEADER_KEY_SCRIPT, member.file.path, action], member.local.owner);
 }

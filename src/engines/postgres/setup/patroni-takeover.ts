@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import { PATRONI_PORT, splitGiven } from '../../../platform/endpoint/host-port.js';
+import { errorMessage } from '../../../platform/errors.js';
 import { lineIn } from '../../../platform/processes/systemd-units.js';
 import {
   refusal,
@@ -16,7 +17,7 @@ import { isRunning } from './hand-over.js';
 import { planPrimary, planStandby } from './in-place.js';
 import { placeOf, withSession, type Local } from './local.js';
 import { guardSteps, holdStep, isHeld, ownsAllSlots, pauseSteps, retirementOf, vipManagers } from './patroni-hold.js';
-import { dynamicFileOf, listMembers, readDynamic, type Member } from './patroni-member.js';
+import { dynamicFileOf, leaderKey, listMembers, readDynamic, type Member } from './patroni-member.js';
 import { isOn, type PatroniFile } from './patroni-file.js';
 
 export const BY_HAND =
@@ -158,7 +159,8 @@ const OVERRIDDEN = `select f.sourcefile || ':' || f.sourceline as place, s.name,
 /** Until version 14. Debian's default is in the runtime directory of Patroni's unit, which systemd removes. */
 const VOLATILE_STATISTICS = `select where current_setting('stats_temp_directory', true) ~ '^(/var)?/run/'`;
 
-async function requireReplaceable({ local, file, unit }: Member, request: MasterRequest | ReplicaRequest) {
+async function requireReplaceable(member: Member, request: MasterRequest | ReplicaRequest) {
+  const { local, file, unit } = member;
   requireConvertible(file);
   if (!request.isService) throw refusal("only Quorate's own units can take the place of Patroni's", 'Omit --config.');
   if (!['process', 'none'].includes(unit.killMode)) {
@@ -167,6 +169,10 @@ async function requireReplaceable({ local, file, unit }: Member, request: Master
       `Set KillMode=process with systemctl edit ${unit.name}, and repeat the command.`,
     );
   }
+  await leaderKey(member, 'read').catch((error: unknown) => {
+    const reason = errorMessage(error).split('\n').at(-1);
+    throw refusal(`cannot use Patroni's library to keep its leader key from expiring: ${reason}`, BY_HAND);
+  });
   const [manager, second] = vipManagers();
   if (manager !== undefined && (second !== undefined || !request.hasVirtualAddress)) {
     throw refusal(
