@@ -70,18 +70,32 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
     await lab.settle();
   });
 
-  it("is not promotable while it rejects the application's group, or lacks one of its settings", async () => {
+  it("is not promotable while it rejects the application's group, or differs in one of its settings", async () => {
     const [fit, unfit] = lab.others(master);
     await master.server.sql('create role apps; create role shop login in role apps');
     const rules = readFileSync(unfit.server.hbaFile, 'utf8');
     writeFileSync(unfit.server.hbaFile, rules.replace('host shop shop', 'host all +apps all reject\n$&'));
     await lab.shows(master, new RegExp(`${unfit.address} not promotable.*"host shop shop`));
     writeFileSync(unfit.server.hbaFile, rules);
-    const provide = ({ server }: PostgresLabHost) =>
-      appendFileSync(join(server.dataDir, 'postgresql.auto.conf'), "app.secret = 'x'\n");
-    for (const host of [master, fit]) provide(host);
-    await lab.shows(master, new RegExp(`${unfit.address} not promotable.*runs without the setting app\\.secret`));
-    provide(unfit);
+    const provide = ({ server, address }: PostgresLabHost, secret: string) =>
+      appendFileSync(join(server.dataDir, 'postgresql.auto.conf'), `app.secret = ${secret}\napp.host = '${address}'\n`);
+    for (const host of [master, fit]) provide(host, 'x');
+    await lab.shows(master, new RegExp(`${unfit.address} not promotable.*the setting app\\.secret`));
+    provide(unfit, 'y');
+    await lab.shows(
+      master,
+      new RegExp(`${unfit.address} not promotable.*without the master's value of app\\.secret\\.`),
+    );
+    provide(unfit, 'x');
+    await lab.settle();
+  });
+
+  it('is not ok while its WAL receiver is suspended', async () => {
+    const [, standby] = lab.others(master);
+    const pid = Number(await standby.server.sql('select pid from pg_stat_wal_receiver'));
+    process.kill(pid, 'SIGSTOP');
+    await lab.shows(master, new RegExp(`${standby.address} receiver hangs.*process ${pid}`));
+    process.kill(pid, 'SIGCONT');
     await lab.settle();
   });
 

@@ -101,6 +101,8 @@ const factsSchema = z.object({
   /** The name of the recovery target in effect on a standby. */
   recovery_target: text,
   has_apply_delay: z.boolean(),
+  /** The process of a WAL receiver that has outlasted its own timeout without a message, and so must be stuck. */
+  hung_receiver: number,
   agent: text,
   sender: z.nullable(z.object({ host: z.string(), port: z.number() })),
   wal_end: z.nullable(z.object({ timeline: z.number(), lsn: z.string() })),
@@ -134,6 +136,8 @@ const FACTS_QUERY = `select json_build_object(
                        where wait_event ~* '^wal(write|sync|insert|bufmapping|initwrite|initsync)$'),
   'recovery_target', case when pg_is_in_recovery() then ${RECOVERY_TARGET_IN_FORCE} end,
   'has_apply_delay', pg_is_in_recovery() and coalesce(current_setting('recovery_min_apply_delay', true), '0') <> '0',
+  'hung_receiver', (select pid from pg_stat_wal_receiver where last_msg_receipt_time <
+                      now() - 1.5 * nullif(current_setting('wal_receiver_timeout'), '0')::interval),
   'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid
             where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
   'sender', (select json_build_object('host', sender_host, 'port', sender_port) from pg_stat_wal_receiver

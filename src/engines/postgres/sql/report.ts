@@ -72,7 +72,7 @@ export function reportOf(reading: Reading): ServerReport {
 
 /** The server's eligibility as a successor or witness. */
 function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
-  const [epoch, concern] = [detachedInEpoch(facts), replayConcern(server, facts)];
+  const [epoch, concern] = [detachedInEpoch(facts), replayConcern(server, facts) ?? receiverConcern(server, facts)];
   return {
     ...(epoch === null ? {} : { detachedInEpoch: epoch }),
 
@@ -80,6 +80,12 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
     ...(facts.recovery_target !== null || hasAgentFlag(facts, 'unfit') ? { isUnpromotable: true } : {}),
     ...(concern === null ? {} : { concerns: [concern] }),
   };
+}
+
+function receiverConcern(server: ServerId, { hung_receiver: pid }: Facts): Concern | null {
+  if (pid === null) return null;
+  const text = `${server} receives no WAL, because its WAL receiver (process ${pid}) hangs. Check the disk of that host, and whether the process is suspended.`;
+  return { word: 'receiver hangs', text };
 }
 
 /** A WAL sender applies a new setting slightly later than other sessions, so its own state also counts. */

@@ -54,6 +54,7 @@ export function factsOf(change: Partial<Facts> = {}): Facts {
     started: '17.5',
     wal_end: null,
     is_awaiting_wal: false,
+    hung_receiver: null,
     archive_mode: 'off',
     segment_bytes: 2 ** 24,
     ...ofStandby,

@@ -1,12 +1,14 @@
 // Describes the settings and certificates that decide whether a client can connect and work.
 
-import { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import * as z from 'zod/mini';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { listensOnRequiredAddresses } from '../../host/listening.js';
 import type { Site } from '../../host/site.js';
-import { listOf, type Session } from '../../sql/session.js';
+import type { Session } from '../../sql/session.js';
 import { librariesIn } from './data-needs.js';
 import type { Profile } from './profile.js';
 
@@ -33,30 +35,38 @@ const QUERY = `with files as materialized (select * from pg_file_settings)
         from pg_settings s where name = any ('{${NAMES.join()}}')) as each`;
 
 /** The application's own, such as `app.secret`. Those of an extension that is not loaded only tune that extension. */
-const CUSTOM = `select distinct lower(name) from pg_file_settings where name like '%.%'
+const CUSTOM = `select coalesce(json_object_agg(name, setting), '{}') from (
+  select distinct on (1) lower(name) as name, setting from pg_file_settings where name like '%.%'
   and lower(name) not in (select lower(name) from pg_settings)
   and lower(split_part(name, '.', 1)) not in (select name from pg_available_extensions union values ('auto_explain'), ('auth_delay'))
-  order by 1`;
+  order by 1, seqno desc) as each`;
 
 type Setting = (name: string) => string;
 
 export async function describeSettings(
   site: Site,
   session: Session,
-): Promise<Pick<Profile, 'missing' | 'provided' | 'expected'>> {
+): Promise<Pick<Profile, 'missing' | 'provided' | 'expected' | 'custom'>> {
   const values = await session.json(QUERY, schema);
   const now: Setting = (name) => values[name]?.now ?? '';
   const [provided, next] = [featuresOf(site, now), featuresOf(site, (name) => values[name]?.next ?? '')];
-  // Their values may name the host, and so are not compared.
-  const custom = (await listOf(session, CUSTOM))
-    .filter((name) => site.settings.parameters?.[name] === undefined)
-    .map((name) => `the setting ${name}`);
+  const custom = Object.entries(await session.json(CUSTOM, z.record(z.string(), z.string()))).filter(
+    ([name]) => site.settings.parameters?.[name] === undefined,
+  );
   const hasAddresses = listensOnRequiredAddresses(site, now('listen_addresses'));
   return {
     missing: hasAddresses ? [] : ['the virtual addresses in listen_addresses'],
-    provided: [...provided, ...custom],
-    expected: [...provided.filter((each) => next.includes(each)), ...custom],
+    provided: [...provided],
+    expected: provided.filter((each) => next.includes(each)),
+    custom: Object.fromEntries(custom.map(([name, value]) => [name, digestOf(site, value)])),
   };
+}
+
+/** The value may be a secret. Null if it names this host, and so is meant to differ. */
+function digestOf({ server }: Site, value: string): string | null {
+  const ownNames = [splitAddress(server).host, hostname(), hostname().split('.')[0]];
+  const isOwn = (value.match(/[\w.-]+/g) ?? []).some((word) => ownNames.includes(word));
+  return isOwn ? null : createHash('sha256').update(value).digest('hex');
 }
 
 const ON = /^(?:on|t|y|1)/i;

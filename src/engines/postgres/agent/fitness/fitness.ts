@@ -8,9 +8,9 @@ import type { Concern, ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { addressesOf } from '../../../../platform/endpoint/resolver.js';
 import { errorMessage } from '../../../../platform/errors.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { parseJson } from '../../../../platform/json.js';
 import { openLocal, queryServer, using } from '../../host/connect.js';
-import { readOrEmpty } from '../../host/data-directory.js';
 import { USABLE_DATABASES } from '../../host/databases.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, type Facts } from '../../sql/facts.js';
@@ -148,6 +148,7 @@ export class Fitness {
       missing: [...(await missingFor(site, session, needs, this.#trials)), ...settings.missing],
       provided: [...settings.provided, ...mappings],
       expected: [...settings.expected, ...mappings],
+      custom: settings.custom,
       collations: Object.fromEntries(needs.flatMap(({ collations }) => Object.entries(collations))),
       rules: [...rules],
       outsiders: standbys.flatMap(({ name, address }) => (members.includes(address ?? '') ? [] : name)),

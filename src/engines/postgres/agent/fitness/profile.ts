@@ -11,6 +11,8 @@ export const profileSchema = z.object({
   provided: z.array(z.string()),
   /** The same, without what is configured to end at the next restart. A standby may be the first to drop that. */
   expected: z.array(z.string()),
+  /** A digest of each setting of the application's own; null if only its presence counts. */
+  custom: z.record(z.string(), z.nullable(z.string())),
   /** The version in this host's libraries of each collation that is in use. */
   collations: z.record(z.string(), z.string()),
   rules: z.array(ruleSchema),
@@ -36,12 +38,20 @@ export function shortfalls(standby: Standby, master: Profile): readonly string[]
   const { profile: own } = standby;
   const missing = own.missing.filter((each) => !master.missing.includes(each));
   const unprovided = master.expected.filter((each) => !own.provided.includes(each));
+  const custom = Object.entries(master.custom).flatMap(([name, digest]) => {
+    if (own.custom[name] === undefined) return `the setting ${name}`;
+    return digest === null || own.custom[name] === digest ? [] : `the master's value of ${name}`;
+  });
   const collations = Object.entries(master.collations).flatMap(([name, version]) =>
     (own.collations[name] ?? version) === version ? [] : `${name} (${own.collations[name]} instead of ${version})`,
   );
   const found = [
     [missing, 'unlike the master, it lacks', 'Provide the same on its host'],
-    [unprovided, 'unlike the master, it runs without', 'Configure it like the master, and reload or restart it'],
+    [
+      [...unprovided, ...custom],
+      'unlike the master, it runs without',
+      'Configure it like the master, and reload or restart it',
+    ],
     [
       collations,
       'its indexes could give wrong results, because it has other versions of',

@@ -7,9 +7,9 @@ import {
   saveProgress,
   setMarkers,
 } from '../../../../../src/engines/postgres/agent/server/archive-status.js';
-import { readOrEmpty } from '../../../../../src/engines/postgres/host/data-directory.js';
 import { archiveGapFile } from '../../../../../src/engines/postgres/host/site.js';
 import { historyName, segmentName } from '../../../../../src/engines/postgres/sql/timeline.js';
+import { readOrEmpty } from '../../../../../src/platform/files/optional-file.js';
 import { factsOf, useSites } from '../kit.js';
 
 const W = (timeline: number, segment: number): string => segmentName(timeline, segment * 2 ** 24, 2 ** 24);

@@ -65,7 +65,15 @@ describe("a standby's pg_hba.conf", () => {
 });
 
 describe("a standby's host", () => {
-  const EMPTY: Profile = { missing: [], provided: [], expected: [], collations: {}, rules: [], outsiders: [] };
+  const EMPTY: Profile = {
+    missing: [],
+    provided: [],
+    expected: [],
+    custom: {},
+    collations: {},
+    rules: [],
+    outsiders: [],
+  };
   const compare = (own: Partial<Profile>, master: Partial<Profile>, syncNames = ''): string => {
     const standby = { profile: { ...EMPTY, ...own }, syncNames, others: ['10.0.0.5:5432'], roles: ROLES };
     return shortfalls(standby, { ...EMPTY, ...master }).join();
