@@ -2,11 +2,11 @@
 
 import { rmSync } from 'node:fs';
 import type { ServerId } from '../../../../../sentinel/index.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { queryServer } from '../../host/connect.js';
-import { readOrEmpty } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { isDetached, type Facts } from '../../sql/facts.js';
-import { literal } from '../../sql/session.js';
+import { firstValue, literal } from '../../sql/session.js';
 import { isManagedSyncNames } from '../../sql/sync-names.js';
 import { formerSlotFile, replaceFile } from '../server/files.js';
 import type { AgentContext } from './context.js';
@@ -39,11 +39,12 @@ export async function dropFormerSlot({ site, log, group }: AgentContext): Promis
   const [slot = '', ...asked] = readOrEmpty(formerSlotFile(site)).split('\n');
   const { servers } = group();
   if (slot === '' || servers.every((server) => asked.includes(server))) return;
-  const query = `select pg_drop_replication_slot(slot_name) from pg_replication_slots
-    where slot_name = ${literal(slot)} and slot_type = 'physical' and not active`;
+  const query = `select active, case when not active then pg_drop_replication_slot(slot_name) end
+    from pg_replication_slots where slot_name = ${literal(slot)} and slot_type = 'physical'`;
+  /** Whether the server had the slot; null if that is unknown, or the former WAL sender has not ended yet. */
   const dropOn = (server: ServerId) =>
     queryServer(site, server, (session) => session.query(query)).then(
-      (rows) => rows.length > 0,
+      (rows) => (firstValue(rows) === 't' ? null : rows.length > 0),
       () => null,
     );
   const dropped = await Promise.all(servers.map(dropOn));
