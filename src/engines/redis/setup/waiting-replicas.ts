@@ -38,14 +38,19 @@ export function trialOpeningSteps(server: Inspected, changes: readonly Change[])
     replicasIn(parseInfo(textOf(await call('INFO', 'replication'))), 'wait_bgsave').filter(
       (replica) => !replicasIn(info).includes(replica),
     );
-  const trial = async (call: Call): Promise<void> => {
-    for (const { name, after } of [...withholding, ...opening]) await call('CONFIG', 'SET', name, after);
-    await pause(systemTimers, WATCH_MS);
-    const waiting = await newcomersOf(call);
+  const close = async (call: Call): Promise<void> => {
     for (const { name, before } of opening) await call('CONFIG', 'SET', name, before);
     // A connection outlasts the address on which it was accepted.
-    if (waiting.length > 0) await call('CLIENT', 'KILL', 'TYPE', 'replica');
+    if ((await newcomersOf(call)).length > 0) await call('CLIENT', 'KILL', 'TYPE', 'replica');
     for (const { name, before } of withholding) await call('CONFIG', 'SET', name, before);
+  };
+  const watch = async (call: Call): Promise<readonly string[]> => {
+    for (const { name, after } of [...withholding, ...opening]) await call('CONFIG', 'SET', name, after);
+    await pause(systemTimers, WATCH_MS);
+    return newcomersOf(call);
+  };
+  const trial = async (call: Call): Promise<void> => {
+    const waiting = await watch(call).finally(() => close(call));
     if (waiting.length === 0) return;
     throw new AppError('E_SETUP', `it would replace the data of ${waiting.join(', ')}, which follows it already`, {
       hint: 'Run REPLICAOF NO ONE on each such server. If one has the data that you need, create the cluster on its host. Otherwise repeat the command, and join those hosts with --replace-data.',
