@@ -85,8 +85,10 @@ export async function claimAddress(io: Io, options: AddressOptions, listed: List
   const remedy = needsRestart
     ? `The servers listen on it after a restart, unless ts status names an obstacle. Run: ts restart --group ${group}`
     : `Make every server of ${group} listen on all addresses. See: ts show server --group ${group}`;
-  const outcome = `${held}, but port ${target.port} does not respond there: ${why}. ${remedy}`;
-  return { result, outcome, isWorking: false };
+  const problems = [`${held}, but port ${target.port} does not respond there: ${why}. ${remedy}`];
+  // They say why a server does not listen there by itself.
+  const { notes } = await withMonitor(io, options, (client) => fetchGroup(client, group));
+  return { result, outcome: [...problems, ...notes.map(({ text }) => text)].join('\n'), isWorking: false };
 }
 
 export function removeAddress(io: Io, options: Options, text: string): Promise<number> {

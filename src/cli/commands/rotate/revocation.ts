@@ -48,4 +48,7 @@ async function revoke(io: Io, options: RemovalOptions, hosts: readonly string[])
     throw new AppError('E_NOT_READY', 'the rotation of the secret has failed');
   io.stdout.write('The cluster has a new secret.\n');
   await rotateAuthority(io, local);
+  io.stdout.write(
+    `The servers keep their passwords. To change those too, run: ${io.programName ?? 'ts'} rotate password\n`,
+  );
 }

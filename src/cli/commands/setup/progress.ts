@@ -94,6 +94,11 @@ export class Progress {
     });
   }
 
+  /** Makes `finish` report a change that needed no confirmation. */
+  record(change: string): void {
+    this.#changes.add(change);
+  }
+
   async #isRunning(file: HostFile): Promise<boolean> {
     if (!existsSync(file.path) || (isService(file.path) && !isMonitorEnabled())) return false;
     // quorate-container must learn that the command has got this far.

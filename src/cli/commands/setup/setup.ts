@@ -144,6 +144,7 @@ async function conclude(run: Run, { terms, list }: Wish, { file, virtual, notes 
   };
   if (invited.length > 0) {
     await issue(io, file, { ...terms, hosts: invited.length });
+    progress.record(`invite ${invited.join(', ')}`);
     return finish([`Within ${terms.expires}, the same command lets ${invited.join(', ')} join.`], { invited });
   }
   if (list !== null || hosts.length > 1) return finish([], {});
