@@ -35,7 +35,7 @@ describe('the set-up of a host with systemd, whose monitor cannot start', () => 
     mkdirSync(at('bin'));
     const systemctl = `#!/bin/sh
 case "$*" in
-  show*) printf '%s\\n' Id=sentinel.service 'ExecStart=sentinel ${site.conf(1)} ;' UnitFileState=enabled ;;
+  show*) printf '%s\\n' Id=sentinel.service 'ExecStart={ argv[]=sentinel ${site.conf(1)} ; }' UnitFileState=enabled ;;
   'enable --now quorated') cat ${DROP_IN} ${redisConf()} > ${at('at-start')}; exit 1 ;;
   *) echo "$*" >> ${at('calls')} ;;
 esac

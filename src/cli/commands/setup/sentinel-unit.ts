@@ -1,9 +1,9 @@
 // Stops the Sentinel of this host, and keeps it from starting at boot.
 
-import { spawnSync } from 'node:child_process';
 import type { Address } from '../../../platform/endpoint/host-port.js';
 import { whyUnreachable } from '../../../platform/endpoint/reachability.js';
 import type { Step } from '../../../platform/files/steps.js';
+import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import type { Progress } from './progress.js';
 import { systemctl } from './monitor-unit.js';
@@ -45,10 +45,6 @@ export async function stopStep(sentinel: LocalSentinel, progress: Progress): Pro
 }
 
 /** The unit whose command names the file, such as redis-sentinel.service or valkey-sentinel.service. */
-function unitOf(file: string): { readonly name: string; readonly isEnabled: boolean } | undefined {
-  const args = ['show', '--property=Id,ExecStart,UnitFileState', '*sentinel*.service'];
-  const units = spawnSync('systemctl', args, { encoding: 'utf8' }).stdout?.split('\n\n') ?? [];
-  const unit = units.find((each) => each.includes(` ${file} `)) ?? '';
-  const name = /^Id=(.+)$/m.exec(unit)?.[1];
-  return name === undefined ? undefined : { name, isEnabled: /^UnitFileState=enabled$/m.test(unit) };
+function unitOf(file: string): Unit | undefined {
+  return unitsNamed('*sentinel*.service').find(({ command }) => command.includes(file));
 }
