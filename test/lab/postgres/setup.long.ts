@@ -264,7 +264,8 @@ describe('three stock servers that listen only on loopback', function () {
     const { fleet } = site;
     const { code, said } = await fleet.ts(1, 'add', 'address', '10.0.0.100');
     expect([code, said.includes('Run: ts restart')], said).to.deep.equal([1, true]);
-    await fleet.shows(1, 'main', /(?:not listening.*\n.*){3}/);
+    await fleet.shows(1, 'main', /(?:not listening.*\n.*){3}[^]*host app app all trust.*set listen_addresses yourself/);
+    for (const n of HOSTS) await site.server(n).sql("alter system set listen_addresses = '*'");
     // The advice must also work after a restart that has stopped halfway.
     await fleet.order(1, 'restart', fleet.address(2));
     await fleet.shows(1, 'main', /^\.6 replica \.5 - ok /m);
