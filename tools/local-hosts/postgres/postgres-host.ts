@@ -6,13 +6,13 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Owner } from '../../../src/engines/postgres/host/owner.js';
+import { readOrEmpty } from '../../../src/platform/files/optional-file.js';
 import { asUser, userNamed } from '../../../src/platform/users.js';
 import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession, type Row, type Session, type SessionOptions } from '../../../src/engines/postgres/sql/session.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { SERVER_PROGRAMS, processesIn, signal } from '../../../src/engines/postgres/agent/server/processes.js';
 import type { Launch } from '../process-handle.js';
-import { readOrEmpty } from '../../../src/engines/postgres/host/data-directory.js';
 
 export const POSTGRES_PORT = 5432;
 /** The clients' role and database. They log in without a password. */

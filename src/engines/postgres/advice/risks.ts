@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import type { Advice } from '../../contract/engine.js';
-import { readOrEmpty } from '../host/data-directory.js';
 import { listInDatabases, unloggedTables } from '../host/databases.js';
 import { hazardsOf } from '../host/hazards.js';
 import { queryServer } from '../host/connect.js';

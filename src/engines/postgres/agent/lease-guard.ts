@@ -3,11 +3,11 @@
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import type { Log } from '../../../platform/log.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { hostNowMs } from '../../../platform/processes/uptime.js';
 import { Countdown, TOO_LATE, type Deadline } from '../../contract/guard.js';
-import { readOrEmpty } from '../host/data-directory.js';
 import type { Site } from '../host/site.js';
 
 export interface LeaseGuardOptions {

@@ -3,6 +3,7 @@
 import { accessSync, existsSync, readFileSync, readdirSync, statfsSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import type { Site } from './site.js';
 
 /** `other`: files that are not a database. */
@@ -42,14 +43,6 @@ export function readPidFile({ dataDir }: Pick<Site, 'dataDir'>): PidFile | null 
     socketDir,
     status: Number(pid) < 0 ? 'single' : status.trim() || 'starting',
   };
-}
-
-export function readOrEmpty(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
 }
 
 export function isAccessible(path: string, mode: number): boolean {

@@ -3,7 +3,8 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { readOrEmpty, readPidFile } from './data-directory.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
+import { readPidFile } from './data-directory.js';
 import type { Site } from './site.js';
 
 export type Environment = Readonly<Record<string, string>>;

@@ -3,9 +3,9 @@
 
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { addressesOf } from '../../../platform/endpoint/resolver.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import type { Advice } from '../../contract/engine.js';
 import { listOf, literal, type Session } from '../sql/session.js';
-import { readOrEmpty } from './data-directory.js';
 import { SLOT_PREFIX, archiveGapFile, type Site } from './site.js';
 
 export interface Hazard extends Advice {

@@ -2,7 +2,8 @@
 
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../../platform/endpoint/host-port.js';
-import { configFilesIn, readOrEmpty } from './data-directory.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
+import { configFilesIn } from './data-directory.js';
 
 /** Each with its file and line. `parents` are the files that include this one. */
 export function trustRules(file: string, parents: readonly string[] = []): readonly string[] {

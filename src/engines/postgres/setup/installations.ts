@@ -5,8 +5,9 @@ import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage } from '../../../platform/errors.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import { unitsNamed } from '../../../platform/processes/systemd-units.js';
-import { readOrEmpty, readPidFile } from '../host/data-directory.js';
+import { readPidFile } from '../host/data-directory.js';
 import type { Owner } from '../host/owner.js';
 
 export interface Installation {

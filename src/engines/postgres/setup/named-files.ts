@@ -4,8 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import { asUser, type User } from '../../../platform/users.js';
-import { configFilesIn, readOrEmpty } from '../host/data-directory.js';
+import { configFilesIn } from '../host/data-directory.js';
 import type { Installation } from './installations.js';
 
 export const namedFileSchema = z.object({

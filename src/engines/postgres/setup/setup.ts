@@ -6,6 +6,7 @@ import { chown, mkdir, rmdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { AppError } from '../../../platform/errors.js';
+import { readOrEmpty } from '../../../platform/files/optional-file.js';
 import {
   COPY_SUFFIX,
   stepsAs,
@@ -27,7 +28,7 @@ import {
 } from '../../contract/setup.js';
 import { isAdopted } from '../agent/rejoin/copy-data.js';
 import { linksOf, putDataBack, setDataAside } from '../agent/rejoin/data-files.js';
-import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../host/data-directory.js';
+import { contentOf, standbySignal, systemIdOf } from '../host/data-directory.js';
 import type { PostgresGroup } from '../host/keys.js';
 import type { Owner } from '../host/owner.js';
 import { workDirOf } from '../host/site.js';

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import type { Site } from '../../host/site.js';
 import type { Session } from '../../sql/session.js';
 import { flush, replaceFile } from '../server/files.js';

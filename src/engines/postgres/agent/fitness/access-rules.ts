@@ -3,7 +3,7 @@
 import { BlockList, isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { FENCE_TEST_USER, sharedRulesIn } from '../../host/hba.js';
 import { firstValue, listOf, literal, type Session } from '../../sql/session.js';
 

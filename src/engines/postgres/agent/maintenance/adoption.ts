@@ -3,8 +3,9 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../platform/errors.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import type { Problem } from '../../agent-link/protocol.js';
-import { contentOf, readOrEmpty, standbySignal, systemIdOf } from '../../host/data-directory.js';
+import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { systemIdsOf } from '../../host/connect.js';
 import { SLOT_PREFIX, type Site } from '../../host/site.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';

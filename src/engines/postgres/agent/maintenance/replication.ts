@@ -1,7 +1,7 @@
 // Maintains the connection of a standby to its primary.
 
 import type { ServerId } from '../../../../../sentinel/index.js';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { queryServer } from '../../host/connect.js';
 import {
   followedBy,

@@ -3,7 +3,7 @@
 
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { archiveGapFile, type Site } from '../../host/site.js';
 import type { Facts } from '../../sql/facts.js';
 import { firstValue, type Session } from '../../sql/session.js';

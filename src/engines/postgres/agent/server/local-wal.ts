@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { mkdtemp, open, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { errorMessage } from '../../../../platform/errors.js';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import type { Site } from '../../host/site.js';
 import { ancestryOf, lsnOf, offsetOf } from '../../sql/timeline.js';
 import { flush, historyFile, removeSegments, segmentsOf, timelinesIn } from './files.js';

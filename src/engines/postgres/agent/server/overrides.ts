@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { parseJson } from '../../../../platform/json.js';
-import { readOrEmpty } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { replaceFile, setOffline, settingsIn } from './files.js';
 

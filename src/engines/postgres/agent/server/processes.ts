@@ -1,7 +1,7 @@
 // Finds and signals PostgreSQL processes through /proc.
 
 import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
-import { readOrEmpty } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import type { Site } from '../../host/site.js';
 import { readProcStat } from '../../../../platform/processes/proc-stat.js';
 import { pause, type Timers } from '../../../../platform/timers.js';

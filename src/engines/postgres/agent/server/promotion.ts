@@ -3,7 +3,8 @@
 import { writeFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ServerId } from '../../../../../sentinel/index.js';
-import { readOrEmpty, type PidFile } from '../../host/data-directory.js';
+import { readOrEmpty } from '../../../../platform/files/optional-file.js';
+import { type PidFile } from '../../host/data-directory.js';
 import { openLocal, using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { hasBacklog, isPaused, type Facts } from '../../sql/facts.js';
