@@ -114,7 +114,7 @@ function withMembers(source: Source, file: string, context: HostContext): Source
 
 function sentinelConfError(file: string): AppError {
   return new AppError('E_CONFIG', `${file} is a Redis Sentinel configuration, not a quorate.yaml`, {
-    hint: `Convert it: ts print config ${file} > /etc/quorate/quorate.yaml`,
+    hint: `To replace that Sentinel, run: ts setup --from ${file}. To see the file converted: ts print config ${file}`,
   });
 }
 

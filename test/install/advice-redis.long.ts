@@ -6,6 +6,7 @@ import { asTyped, InstallSite } from './site.js';
 const SHOP = 'redis-cli -e --no-auth-warning --user shop --pass shop-password';
 const isMaster = (n: number): string => `ts show server | grep -E '^10.0.0.${n} +master '`;
 const lacks = (text: string): string => `! ts status --all | tr -s ' \\n' ' ' | grep -F '${text}'`;
+const said = (text: string): string => `grep -F '${text}' advised`;
 const TO_FIRST = 'ts switchover 10.0.0.5';
 
 const SITUATIONS: readonly Situation[] = [
@@ -93,6 +94,129 @@ const SITUATIONS: readonly Situation[] = [
     outcome: 'ts key create grafana',
   },
   {
+    title: 'a file that is no key',
+    ask: 'echo x > key; ts --key-file key resume',
+    advice: 'key create',
+    values: { NAME: 'deploy' },
+    outcome: said('quorate_'),
+  },
+  {
+    title: 'an unknown key',
+    ask: 'ts key revoke nobody',
+    advice: 'key list',
+    outcome: said('deploy'),
+  },
+  {
+    title: 'an unknown revision',
+    ask: 'ts config show --revision 999',
+    advice: 'config history',
+    outcome: said('Revision'),
+  },
+  {
+    title: 'the list of members',
+    ask: 'cat /etc/quorate/members.yaml',
+    advice: 'config show',
+    outcome: said('name: shop'),
+  },
+  {
+    title: "the host's file",
+    ask: 'cat /etc/quorate/quorate.yaml',
+    advice: 'config edit',
+    environment: `EDITOR="sed -i '/name: shop/a\\    max_lag: 2MB'"`,
+    outcome: "ts config show | grep 'max_lag: 2MB'",
+  },
+  {
+    title: 'a file that has become invalid',
+    arrange: "echo 'unknown: 1' >> /etc/quorate/quorate.yaml; systemctl reload quorated || true",
+    ask: 'ts status --all',
+    advice: 'check config',
+    exitCode: 64,
+    outcome: `${said('unknown')} && sed -i /^unknown/d /etc/quorate/quorate.yaml && systemctl reload quorated`,
+  },
+  {
+    title: 'a sentinel.conf',
+    arrange:
+      "printf 'sentinel monitor old 10.0.0.5 6379 2\\nsentinel known-replica old 10.0.0.6 6379\\n' > sentinel.conf",
+    ask: 'ts check config sentinel.conf',
+    advice: 'print config',
+    values: { config: 'config sentinel.conf' },
+    outcome: said('name: old'),
+  },
+  {
+    title: 'a check for another engine',
+    ask: 'ts check replication',
+    advice: 'check cluster',
+    exitCode: 1,
+    outcome: said('run on the same machine'),
+  },
+  {
+    title: 'a configuration for HAProxy',
+    ask: 'ts print haproxy',
+    advice: 'print haproxy',
+    outcome: said('10.0.0.7:6379'),
+  },
+  {
+    title: 'a restart of Redis',
+    ask: 'ts restart',
+    advice: 'rolling',
+    values: { rolling: 'rolling -- touch {host}' },
+    outcome: `ls 10.0.0.5 10.0.0.6 10.0.0.7 && ${TO_FIRST}`,
+  },
+  {
+    title: 'an unknown operation',
+    ask: 'ts operation show 999',
+    advice: 'operation list',
+    outcome: said('done'),
+  },
+  {
+    title: 'a pending operation',
+    arrange: "ts switchover 10.0.0.6 --at $(date -u -d '+15 sec' +%FT%TZ)",
+    ask: 'ts status --all',
+    advice: 'operation show',
+    outcome: `${isMaster(6)} && ${TO_FIRST}`,
+  },
+  {
+    title: 'an unknown backup',
+    ask: 'ts restore nothing --yes',
+    advice: 'backup list',
+    outcome: said('10.0.0.'),
+  },
+  {
+    title: 'diverged writes',
+    on: 6,
+    arrange: `printf 'multi\\nreplicaof no one\\nconfig set min-replicas-to-write 0\\nexec\\nset stray 1\\n' | redis-cli -a ${REDIS_PASSWORD}`,
+    ask: 'ts lost list | grep 10.0.0.6 && ts lost show nothing',
+    advice: 'lost list',
+    outcome: said('10.0.0.6'),
+  },
+  {
+    title: 'a receiver that does not respond',
+    arrange: 'ts add receiver hook http://10.0.0.5:9; ts pause --for 1m --reason test; ts resume',
+    ask: 'ts status --all',
+    advice: 'show notifications',
+    exitCode: 1,
+    outcome: `${said('hook')} && ts remove receiver hook`,
+  },
+  {
+    title: 'a virtual address',
+    ask: 'ts add address 2>&1 | grep Example',
+    advice: 'add address',
+    outcome: `${SHOP} -h 10.0.0.100 SET shop:virtual kept`,
+  },
+  {
+    title: 'an address that does not respond',
+    ask: 'ts check access 10.0.0.100:1',
+    advice: 'show address',
+    outcome: said('10.0.0.100'),
+  },
+  {
+    title: 'a check without an address',
+    ask: 'ts check access 2>&1 | grep Example',
+    advice: 'check access',
+    values: { '10.0.0.20:5000': '10.0.0.100:6379' },
+    outcome: said('accepts writes'),
+  },
+  {
     title: 'a rotation of the password',
     arrange: 'ts rotate password',
     ask: 'ts status --all',
@@ -107,6 +231,13 @@ const SITUATIONS: readonly Situation[] = [
     advice: 'remove host',
     values: { '--force': '--force --keep-credentials' },
     outcome: '! ts show server | grep ^10.0.0.7',
+    isUnsettled: true,
+  },
+  {
+    title: 'a guarantee that is not in force',
+    ask: 'ts status --all',
+    advice: 'why',
+    outcome: said('quorum'),
     isUnsettled: true,
   },
   {

@@ -17,7 +17,11 @@ export interface Situation {
   readonly advice: string;
   /** What the operator puts in the place of a placeholder. */
   readonly values?: Readonly<Record<string, string>>;
-  /** Repeated until it succeeds. It may also end the situation for the next one. */
+  /** Variables for the advised command, as in `EDITOR=true`. */
+  readonly environment?: string;
+  /** That of the advised command, which reports the problem if it only looks. Default: 0. */
+  readonly exitCode?: number;
+  /** Repeated until it succeeds. The file `advised` has the output. It may also end the situation for the next one. */
   readonly outcome: string;
   /** Whether the table may stay degraded. */
   readonly isUnsettled?: true;
@@ -26,7 +30,17 @@ export interface Situation {
 const WAIT_MS = 45_000;
 
 export async function followAdvice(site: InstallSite, situation: Situation): Promise<void> {
-  const { on = 5, adviceOn = on, arrange, ask, advice, values = {}, outcome } = situation;
+  const {
+    on = 5,
+    adviceOn = on,
+    arrange,
+    ask,
+    advice,
+    values = {},
+    environment = '',
+    exitCode = 0,
+    outcome,
+  } = situation;
   const host = site.host(`10.0.0.${on}`);
   if (arrange !== undefined) await host.run(arrange);
   // A message may be wrapped.
@@ -37,7 +51,12 @@ export async function followAdvice(site: InstallSite, situation: Situation): Pro
   const words = suggestedCommands(message).find((each) => each.join(' ').startsWith(advice)) ?? [];
   expect(words, message).to.have.length.above(0);
   const command = words.map((word) => values[word] ?? (word.includes(' ') ? `"${word}"` : word)).join(' ');
-  await site.host(`10.0.0.${adviceOn}`).run(`echo y | script -qec 'ts ${command}' /dev/null`);
+  const { code, output } = await site
+    .host(`10.0.0.${adviceOn}`)
+    .attempt(
+      `set +e; echo y | ${environment} script -qec 'ts ${command}' /dev/null > advised; code=$?; cat advised; exit $code`,
+    );
+  expect(code, `ts ${command}\n${output}`).to.equal(exitCode);
   await host.until(outcome, WAIT_MS);
   if (situation.isUnsettled !== true) await site.settle();
 }

@@ -181,8 +181,8 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   it('return to Patroni by the guide if the first host is lost', async () => {
     const host = site.host('10.0.0.6');
-    await Promise.all([site.follow(INSTALL), host.run('apt-get install -y etcd-client')]);
-    await leader.run(`ts setup --from ${FILE} --yes`);
+    await host.run('apt-get install -y etcd-client');
+    await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes`);
     await leader.powerOff();
     const [restore] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
     await host.until(`${restore}`);

@@ -59,7 +59,7 @@ describe('ts print config', () => {
   });
 
   it('is what ts check config suggests for a sentinel.conf', async () => {
-    expect((await check(SENTINEL_CONF)).said).to.include('Convert it: ts print config quorate.yaml');
+    expect((await check(SENTINEL_CONF)).said).to.include('converted: ts print config quorate.yaml');
   });
 
   it('converts all settings that it can, and lists the others', async () => {
