@@ -27,9 +27,10 @@ const TRUE = /^(?:on|t|y|1)/i;
 const LIBRARY_DIRS = ['../lib', '../lib/postgresql', '../lib64/pgsql'];
 
 /** Without those in the data directory, which a clone includes. Reads the configuration as `owner`. */
-export function namedFiles({ dataDir, binDir, configFile }: Paths, owner: User): readonly NamedFile[] {
-  const autoFile = join(dataDir, 'postgresql.auto.conf');
-  const entries = asUser(owner, () => [configFile, autoFile].flatMap((file) => entriesIn(file, [])));
+export function namedFiles(paths: Paths, owner: User): readonly NamedFile[] {
+  const { dataDir, binDir } = paths;
+  const autoFile = join(dataDir, AUTO_NAME);
+  const entries = entriesOf(paths, owner);
   const inForce = new Map(entries.map((entry) => [entry.setting, entry]));
   const pathsOf = ({ setting, value }: Entry): readonly string[] => {
     if (setting === 'include' || setting === 'include_dir' || setting === 'hba_file') return [resolve(dataDir, value)];
@@ -47,11 +48,9 @@ export function namedFiles({ dataDir, binDir, configFile }: Paths, owner: User):
 }
 
 /** The values of the `lc_` settings. Reads the configuration as `owner`. */
-export function namedLocales({ dataDir, configFile }: Paths, owner: User): readonly string[] {
-  const files = [configFile, join(dataDir, 'postgresql.auto.conf')];
-  const entries = asUser(owner, () => files.flatMap((file) => entriesIn(file, [])));
+export function namedLocales(paths: Paths, owner: User): readonly string[] {
   const inForce = new Map(
-    entries.flatMap(({ setting, value }) => (setting.startsWith('lc_') ? [[setting, value]] : [])),
+    entriesOf(paths, owner).flatMap(({ setting, value }) => (setting.startsWith('lc_') ? [[setting, value]] : [])),
   );
   return [...new Set(inForce.values())].filter((value) => value !== '');
 }
@@ -62,10 +61,9 @@ export function hasLocale(name: string): boolean {
 }
 
 /** Reads the configuration as `owner`, so the server need not run. */
-export function hbaFileOf({ dataDir, configFile }: Paths, owner: User): string {
-  const files = [configFile, join(dataDir, 'postgresql.auto.conf')];
-  const entries = asUser(owner, () => files.flatMap((file) => entriesIn(file, [])));
-  const named = entries.findLast(({ setting }) => setting === 'hba_file');
+export function hbaFileOf(paths: Paths, owner: User): string {
+  const { dataDir, configFile } = paths;
+  const named = entriesOf(paths, owner).findLast(({ setting }) => setting === 'hba_file');
   return named === undefined ? join(dirname(configFile), 'pg_hba.conf') : resolve(dataDir, named.value);
 }
 
@@ -74,6 +72,12 @@ interface Entry {
   readonly setting: string;
   /** The path of an include directive is absolute. */
   readonly value: string;
+}
+
+const AUTO_NAME = 'postgresql.auto.conf';
+
+function entriesOf({ dataDir, configFile }: Paths, owner: User): readonly Entry[] {
+  return asUser(owner, () => [configFile, join(dataDir, AUTO_NAME)].flatMap((file) => entriesIn(file, [])));
 }
 
 const LINE = /^[ \t]*([\w.]+)[ \t]*=?[ \t]*(?:'((?:[^'\\\n]|''|\\.)*)'|([^\s#']+))/gm;
