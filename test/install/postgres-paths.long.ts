@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path';
 import { expect } from 'chai';
-import { InstallSite } from './site.js';
+import { asTyped, InstallSite } from './site.js';
 
 const PSQL = 'cd /; timeout 10 runuser -u postgres -- psql -qAt -c';
 const DROP_INS = '/etc/systemd/system/quorate-postgres.service.d';
@@ -12,6 +12,8 @@ const PLACES = [
   { address: '10.0.0.6', data: '/usr/local/pgsql/data', parentOwner: 'root' },
   { address: '10.0.0.7', data: '/data/pgdata', parentOwner: 'root' },
 ];
+
+const ADD_LOCALE = "echo 'de_DE.UTF-8 UTF-8' >> /etc/locale.gen; locale-gen";
 
 const moveTo = (data: string, parentOwner: string): string => `cd /
 systemctl disable --now redis-server
@@ -46,10 +48,18 @@ describe('three hosts with PostgreSQL in other directories than those of Debian'
     await first.run(`rm ${DROP_INS}/override.conf; rmdir ${DROP_INS}; test ! -e /etc/quorate/quorate.yaml`);
   });
 
+  it("cannot join without the master's locale", async () => {
+    const first = site.host('10.0.0.5');
+    const output = await first.run(`${ADD_LOCALE}; pg_conftool 15 main set lc_monetary de_DE.UTF-8
+      systemctl restart postgresql@15-main; ts setup --yes --virtual-address 10.0.0.100`);
+    const refused = await site.host('10.0.0.6').attempt(asTyped('ts join 10.0.0.5', [output]));
+    expect(refused.output).to.match(/lacks the locale de_DE\.UTF-8.*\nNothing was changed.*locale-gen/);
+    await Promise.all(site.hosts.slice(1).map((host) => host.run(ADD_LOCALE)));
+  });
+
   it('form a cluster, and keep their WAL directories', async () => {
     const first = site.host('10.0.0.5');
-    await first.run(`${PSQL} 'CREATE TABLE orders AS SELECT generate_series(1, 1000)'
-      ts setup --yes --virtual-address 10.0.0.100`);
+    await first.run(`${PSQL} 'CREATE TABLE orders AS SELECT generate_series(1, 1000)'`);
     for (const host of site.hosts.slice(1)) await site.join(host, first);
     await site.settle();
     await site.host('10.0.0.6').run(`ts switchover 10.0.0.6; ${PSQL} 'INSERT INTO orders VALUES (0)'`);

@@ -60,4 +60,14 @@ describe('PostgreSQL servers whose disks have less room than the slots may retai
     expect(await lab.settle()).to.equal(master);
     expect(await master.server.sql("select from pg_replication_slots where slot_name = 'theirs'")).to.have.length(1);
   });
+
+  it('keep less WAL for a rewind if max_wal_size leaves no room for it', async () => {
+    for (const { server } of lab.hosts) {
+      await server.sql("alter system set max_wal_size = '320MB'");
+      await server.sql('select pg_reload_conf()');
+    }
+    for (const { server } of lab.hosts)
+      await waitFor('no kept WAL', async () => firstValue(await server.sql('show wal_keep_size')) === '0', 30_000);
+    expect(await lab.settle()).to.equal(master);
+  });
 });
