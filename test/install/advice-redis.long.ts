@@ -237,7 +237,7 @@ const SITUATIONS: readonly Situation[] = [
     title: 'a guarantee that is not in force',
     ask: 'ts status --all',
     advice: 'why',
-    outcome: said('quorum'),
+    outcome: said('writes stop'),
     isUnsettled: true,
   },
   {

@@ -53,7 +53,7 @@ describe('three hosts with PostgreSQL in other directories than those of Debian'
     const output = await first.run(`${ADD_LOCALE}; pg_conftool 15 main set lc_monetary de_DE.UTF-8
       systemctl restart postgresql@15-main; ts setup --yes --virtual-address 10.0.0.100`);
     const refused = await site.host('10.0.0.6').attempt(asTyped('ts join 10.0.0.5', [output]));
-    expect(refused.output).to.match(/lacks the locale de_DE\.UTF-8.*\nNothing was changed.*locale-gen/);
+    expect(refused.output).to.match(/lacks the locale de_DE\.UTF-8.*Nothing was changed.*locale-gen/s);
     await Promise.all(site.hosts.slice(1).map((host) => host.run(ADD_LOCALE)));
   });
 

@@ -92,7 +92,7 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
 
   it('is not ok while its WAL receiver is suspended', async () => {
     const [, standby] = lab.others(master);
-    const pid = Number(await standby.server.sql('select pid from pg_stat_wal_receiver'));
+    const pid = Number(firstValue(await standby.server.sql('select pid from pg_stat_wal_receiver')));
     process.kill(pid, 'SIGSTOP');
     await lab.shows(master, new RegExp(`${standby.address} receiver hangs.*process ${pid}`));
     process.kill(pid, 'SIGCONT');
