@@ -136,7 +136,7 @@ const FACTS_QUERY = `select json_build_object(
                        where wait_event ~* '^wal(write|sync|insert|bufmapping|initwrite|initsync)$'),
   'recovery_target', case when pg_is_in_recovery() then ${RECOVERY_TARGET_IN_FORCE} end,
   'has_apply_delay', pg_is_in_recovery() and coalesce(current_setting('recovery_min_apply_delay', true), '0') <> '0',
-  'hung_receiver', (select pid from pg_stat_wal_receiver where last_msg_receipt_time <
+  'hung_receiver', (select pid from pg_stat_wal_receiver where status = 'streaming' and last_msg_receipt_time <
                       now() - 1.5 * nullif(current_setting('wal_receiver_timeout'), '0')::interval),
   'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid
             where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
