@@ -59,7 +59,10 @@ export interface PatroniLayout {
 
 /** As Debian's README.Debian says. The leader is on 10.0.0.5, and HAProxy runs on 10.0.0.7. */
 export async function openPatroniSite({ name, store, dynamic }: PatroniLayout): Promise<InstallSite> {
-  const site = await InstallSite.open(['vip-manager'], { installed: INSTALLED, masked: ['etcd.service'] });
+  const site = await InstallSite.open(['vip-manager', 'etcd-client'], {
+    installed: INSTALLED,
+    masked: ['etcd.service'],
+  });
   const start = (host: DebianHost) =>
     host.run(`pg_dropcluster --stop 15 main
       echo '${store}: { hosts: "10.0.0.5:2379,10.0.0.6:2379,10.0.0.7:2379" }' > /etc/patroni/dcs.yml
