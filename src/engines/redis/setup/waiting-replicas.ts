@@ -45,12 +45,16 @@ export function trialOpeningSteps(server: Inspected, changes: readonly Change[])
     for (const { name, before } of withholding) await call('CONFIG', 'SET', name, before);
   };
   const watch = async (call: Call): Promise<readonly string[]> => {
-    for (const { name, after } of [...withholding, ...opening]) await call('CONFIG', 'SET', name, after);
-    await pause(systemTimers, WATCH_MS);
-    return newcomersOf(call);
+    try {
+      for (const { name, after } of [...withholding, ...opening]) await call('CONFIG', 'SET', name, after);
+      await pause(systemTimers, WATCH_MS);
+      return await newcomersOf(call);
+    } finally {
+      await close(call);
+    }
   };
   const trial = async (call: Call): Promise<void> => {
-    const waiting = await watch(call).finally(() => close(call));
+    const waiting = await watch(call);
     if (waiting.length === 0) return;
     throw new AppError('E_SETUP', `it would replace the data of ${waiting.join(', ')}, which follows it already`, {
       hint: 'Run REPLICAOF NO ONE on each such server. If one has the data that you need, create the cluster on its host. Otherwise repeat the command, and join those hosts with --replace-data.',
