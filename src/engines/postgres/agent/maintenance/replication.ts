@@ -1,8 +1,10 @@
 // Maintains the connection of a standby to its primary.
 
 import type { ServerId } from '../../../../../sentinel/index.js';
+import { isHostName, splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { queryServer } from '../../host/connect.js';
+import type { Site } from '../../host/site.js';
 import {
   followedBy,
   historyOf,
@@ -16,11 +18,11 @@ import {
 import { firstValue } from '../../sql/session.js';
 import { segmentName } from '../../sql/timeline.js';
 import { compareWith, type Comparison } from '../rejoin/compare.js';
-import { historyFile, hostaddrOf, linkTo, timelinesIn } from '../server/files.js';
+import { conninfoTo, historyFile, hostaddrOf, linkTo, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { terminateReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
-import { dropFormerSlot, isReadyToRelink, usesOwnSlot } from './adopted-standby.js';
+import { dropFormerSlot, hasOperatorsLink, isReadyToRelink, usesOwnSlot } from './adopted-standby.js';
 import type { AgentContext } from './context.js';
 import { followMastersSlots } from './foreign-slots.js';
 import { advanceSlots } from './slots.js';
@@ -49,9 +51,8 @@ export async function repairReplication(
     log.warn({ master, bytes: fork.bytes }, 'standby has diverged from the master');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
-  const address = hostaddrOf(site, master);
-  if (address !== undefined && usesOtherAddress(facts, address)) {
-    log.info({ master, address }, 'following the master to its new address');
+  if (isLinkOutdated(site, facts, master)) {
+    log.info({ master, address: hostaddrOf(site, master) }, 'updating the connection to the master');
     return change(() => sessions.set(linkTo(site, master)));
   }
   if (isReadyToRelink(site, facts, masterFacts)) {
@@ -79,9 +80,14 @@ export async function repairReplication(
   await change(() => rejoin.begin(master, 'cloning', null));
 }
 
-/** A standby that a failover has detached must stay so. */
-function usesOtherAddress(facts: Facts, address: string): boolean {
-  return !isDetached(facts) && !facts.conninfo.includes(` hostaddr=${address} `);
+/**
+ * Whether the master has a new address, or the group has other settings, such as TLS, than when the link was made. A
+ * standby that a failover has detached must stay so, and one keeps the last address of a name that does not resolve.
+ */
+function isLinkOutdated(site: Site, facts: Facts, master: ServerId): boolean {
+  if (isDetached(facts) || hasOperatorsLink(site, facts)) return false;
+  const isUnresolved = isHostName(splitAddress(master).host) && hostaddrOf(site, master) === undefined;
+  return !isUnresolved && facts.conninfo !== conninfoTo(site, master);
 }
 
 /** A standby pauses replay when the master raises one of these settings above the local value. */
