@@ -25,7 +25,7 @@ export function usePostgresLab(
   });
   beforeEach(async function () {
     this.timeout(TIMEOUT_MS);
-    this.currentTest?.timeout(TIMEOUT_MS);
+    this.currentTest?.timeout(Math.max(TIMEOUT_MS, this.currentTest.timeout()));
     if (lab !== null) take(lab, await lab.settle());
   });
   afterEach(async function () {
