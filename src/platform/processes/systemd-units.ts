@@ -18,13 +18,16 @@ export interface Unit {
 /** The units that match the pattern, and are active or enabled. None on a host without systemd. */
 export function unitsNamed(pattern: string): readonly Unit[] {
   const names = 'Id,ActiveState,UnitFileState,ExecStart,KillMode,EnvironmentFiles,DropInPaths,FragmentPath';
-  const { stdout } = spawnSync('systemctl', ['show', `--property=${names}`, '--', pattern], { encoding: 'utf8' });
+  // Without --all, a pattern matches no inactive unit.
+  const { stdout } = spawnSync('systemctl', ['show', '--all', `--property=${names}`, '--', pattern], {
+    encoding: 'utf8',
+  });
   return (stdout?.split('\n\n') ?? []).map(parseUnit).filter(({ isActive, isEnabled }) => isActive || isEnabled);
 }
 
-/** The service in which a process runs. */
+/** The system's service in which a process runs. A user's own service may have the name of one, and does not count. */
 export function unitOfProcess(pid: number): Unit | undefined {
-  const name = /\/([\w@:.\\-]+\.service)$/m.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1];
+  const name = /^(?!.*\/user\.slice\/).*\/([\w@:.\\-]+\.service)$/m.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1];
   return name === undefined ? undefined : unitsNamed(name)[0];
 }
 
@@ -40,6 +43,11 @@ export function lineIn(
         .map((text, index) => ({ place: `${file}:${index + 1}`, text })),
     )
     .find(({ text }) => pattern.test(text));
+}
+
+/** Quotes a path or an argument for a unit file. */
+export function unitWord(text: string): string {
+  return JSON.stringify(text).replaceAll('%', '%%');
 }
 
 function parseUnit(text: string): Unit {

@@ -5,6 +5,7 @@ import { chmod, chown } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { AppError } from '../../../platform/errors.js';
 import { directorySteps, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { unitWord } from '../../../platform/processes/systemd-units.js';
 import { refusal } from '../../contract/setup.js';
 import { linksOf, NESTED_TABLESPACE_ADVICE, nestedTablespaces } from '../agent/rejoin/data-files.js';
 import { runProgram } from './installations.js';
@@ -104,7 +105,7 @@ export function dropInText(written: readonly string[], read: readonly string[]):
   const outermost = closed.filter((path) => !isIn(dirname(path), closed));
   const lines = [
     ...([...written, ...read].some((path) => isIn(path, SANDBOX.hidden)) ? ['ProtectHome=read-only'] : []),
-    ...outermost.map((path) => `ReadWritePaths=${JSON.stringify(`-${path}`).replaceAll('%', '%%')}`),
+    ...outermost.map((path) => `ReadWritePaths=${unitWord(`-${path}`)}`),
   ];
   const head = ['# Written by ts setup or ts join, for a PostgreSQL server of this host.', '[Service]'];
   return lines.length === 0 ? null : [...head, ...lines, ''].join('\n');

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage } from '../../../platform/errors.js';
 import { readOrEmpty } from '../../../platform/files/optional-file.js';
-import { unitsNamed } from '../../../platform/processes/systemd-units.js';
+import { unitOfProcess } from '../../../platform/processes/systemd-units.js';
 import { readPidFile } from '../host/data-directory.js';
 import type { Owner } from '../host/owner.js';
 
@@ -25,15 +25,12 @@ export function runningInstallations(): readonly Installation[] {
     .flatMap((pid) => installationOf(pid) ?? []);
 }
 
-/** Root starts the unit, so a user's own unit of the same name must not count. */
-const SYSTEM_UNIT = /^(?!.*\/user\.slice\/).*\/([^/\n]+)\.service$/m;
 const SERVER_PROGRAM = /(?:^|\/)(?:postgres|postmaster|pg_ctl|pg_ctlcluster)$/;
 
 /** The server may also have been started from another service, such as ssh or cron. */
 function unitOf(pid: string): string | null {
-  const name = SYSTEM_UNIT.exec(readOrEmpty(`/proc/${pid}/cgroup`))?.[1];
-  if (name === undefined || name.startsWith('postgres')) return name ?? null;
-  return SERVER_PROGRAM.test(unitsNamed(`${name}.service`)[0]?.command[0] ?? '') ? name : null;
+  const { name = '', command = [] } = unitOfProcess(Number(pid)) ?? {};
+  return name.startsWith('postgres') || SERVER_PROGRAM.test(command[0] ?? '') ? name.replace(/\.service$/, '') : null;
 }
 
 /** Null unless the process is a postmaster that this user may inspect. */
@@ -69,14 +66,19 @@ const TIMEOUT_MS = 120_000;
  * supplementary groups, which may be what lets it read a TLS key.
  */
 export async function runProgram(command: readonly string[], owner?: Owner): Promise<string> {
-  const isOther = owner !== undefined && process.getuid?.() !== owner.uid;
-  const asOwner = isOther ? ['setpriv', `--reuid=${owner.uid}`, `--regid=${owner.gid}`, '--init-groups'] : [];
-  const [program = '', ...args] = [...asOwner, ...command];
+  const [program = '', ...args] = owner === undefined ? command : asOwner(command, owner);
   const options = { cwd: '/', timeout: TIMEOUT_MS };
   const { stdout } = await promisify(execFile)(program, args, options).catch((cause: unknown) => {
     throw new Error(errorMessage(cause).split('\n').slice(1).join('\n').trim() || errorMessage(cause), { cause });
   });
   return stdout.trim();
+}
+
+/** The command line that runs a program as that user. */
+export function asOwner(command: readonly string[], { uid, gid }: Owner): readonly string[] {
+  return process.getuid?.() === uid
+    ? command
+    : ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups', ...command];
 }
 
 /** The program, possibly after an interpreter and its options. */
