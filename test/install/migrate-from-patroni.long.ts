@@ -20,6 +20,13 @@ const KEY = '/postgresql-common/15-main/leader';
 const FILE = '/etc/patroni/config.yml';
 const CTL = `patronictl -c ${FILE}`;
 const SLOTS = `${PSQL} -c 'select slot_name from pg_replication_slots order by 1'`;
+const [RESTORE = 'false'] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
+const READ_KEY = `etcdctl get ${KEY} -w fields`;
+const HAS_PERMANENT_KEY = `${READ_KEY} | tr -d '\\n' | grep '"Value" : "ts01""Lease" : 0'`;
+/** Kills the command when the monitor runs beside Patroni. */
+const KILLED_SETUP = `apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes & command=$!
+  until systemctl is-active --quiet quorated; do kill -0 $command; sleep 0.05; done; kill -KILL $command
+  until curl -fso /dev/null 10.0.0.5:8379/primary; do sleep 0.5; done; sync`;
 const DIAGNOSIS = `set +e; ts show server; journalctl -u 'quorate*' -u 'patroni*' -u 'vip*' -o short-precise -n 70 | cut -c8-330
   tail -n 15 /var/log/postgresql/*.log`;
 
@@ -57,6 +64,7 @@ async function awaitBackends(master: DebianHost): Promise<void> {
     return found.join() === [own, own, others, others, '5 6 7'].join();
   };
   await waitFor('a master, a synchronous and an asynchronous standby in HAProxy', isRight, SETTLE_TIMEOUT_MS);
+  await master.until(`${PSQL} -c 'select sync_state from pg_stat_replication' | grep -xE 'sync|quorum'`);
 }
 
 async function explainFailure(this: Mocha.Context): Promise<void> {
@@ -75,6 +83,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
   before(async function () {
     this.timeout(HOOK_TIMEOUT_MS);
     await open({ name: 'config', store: 'etcd3', dynamic: ['synchronous_mode=true', 'loop_wait=2'] });
+    await onAll('apt-get install -y etcd-client');
     await awaitBackends(leader);
   });
   afterEach(explainFailure);
@@ -84,6 +93,11 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     const { code, output } = await host.attempt(`ts setup --yes ${options}`);
     expect([code, output.includes('Nothing was changed.')], output).to.deep.equal([1, true]);
     return output;
+  }
+
+  async function rollBackFirstHost(): Promise<void> {
+    for (const { script } of guideSteps(BACK, [])) await leader.run(script);
+    await awaitBackends(leader);
   }
 
   it('are refused with the file and line of what cannot be taken over', async () => {
@@ -159,8 +173,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   it("keep their primary if Patroni is told to fail over, is resumed, and the primary's host reboots", async () => {
     for (const member of ['ts02', 'ts03']) await leader.attempt(`${CTL} failover --force --candidate ${member}`);
-    const key = await leader.run(`curl -s 127.0.0.1:2379/v3/kv/range -d '{"key": "${btoa(KEY)}"}'`);
-    expect(key).to.include(btoa('ts01')).and.not.include('"lease"');
+    await leader.run(HAS_PERMANENT_KEY);
     await leader.run(`${CTL} edit-config --force -s pause=null`);
     for (const host of site.hosts.slice(1)) await host.until(`! grep -q pause ${DATA}/patroni.dynamic.json`);
     await leader.reboot();
@@ -174,18 +187,57 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   it('return to Patroni by the guide if no host has joined', async () => {
     const processes = await postmasters();
-    for (const { script } of guideSteps(BACK, [])) await leader.run(script);
-    await awaitBackends(leader);
+    await rollBackFirstHost();
     expect([await postmasters(), await leader.run(`${CTL} show-config`)]).to.deep.equal([processes, dynamic]);
+  });
+
+  it('get a permanent leader key when Patroni stops after the command was killed', async () => {
+    await leader.run(KILLED_SETUP);
+    await leader.until(
+      `etcdctl lease timetolive $(printf %x $(${READ_KEY} | sed -n 's/"Lease" : //p')) | grep -F 'TTL(86400s)'`,
+    );
+    await leader.run(`systemctl stop patroni; ${HAS_PERMANENT_KEY}`);
+    await rollBackFirstHost();
+  });
+
+  it('get a permanent leader key, if the command was killed and the key expired while its host had no power', async () => {
+    await leader.run(KILLED_SETUP);
+    await leader.powerOff();
+    await site.host('10.0.0.6').until(`etcdctl del ${KEY} | grep -x 1`);
+    await leader.powerOn();
+    await write();
+    await leader.run(HAS_PERMANENT_KEY);
+    await leader.run(`ts setup --from ${FILE} --yes; ! systemctl cat quorate-postgres patroni | grep leader-key`);
+    await rollBackFirstHost();
+  });
+
+  it('keep one primary, if Patroni has failed over by the time that host returns', async () => {
+    const other = site.host('10.0.0.6');
+    await leader.run(KILLED_SETUP);
+    await leader.powerOff();
+    await other.until(`etcdctl del ${KEY} | grep -x 1`);
+    await other.until(`for member in ts02 ts03; do ${CTL} list | grep Leader || ${CTL} failover --force --candidate $member || true; done
+      ${CTL} list | grep Leader`);
+    await write();
+    const promoted = await primaries();
+    await leader.powerOn();
+    await leader.until(`journalctl -b -u quorate-postgres | grep "Patroni's leader is ts0[23]"`);
+    expect(await primaries()).to.deep.equal(promoted);
+    await leader.run(`apt-get purge -y quorate; systemctl enable --now patroni; ${RESTORE}; ${CTL} resume`);
+    await leader.until(`${CTL} reinit --force --wait 15-main ts01 | grep Success`);
+    await other.until(`${CTL} list | grep 'ts01.*running'`);
+    // Only a synchronous standby can take over.
+    await other.run(`${CTL} edit-config --force -s synchronous_mode=false`);
+    await leader.until(`${CTL} switchover --force --candidate ts01 | grep Success`);
+    await other.run(`${CTL} edit-config --force -s synchronous_mode=true`);
+    await awaitBackends(leader);
   });
 
   it('return to Patroni by the guide if the first host is lost', async () => {
     const host = site.host('10.0.0.6');
-    await host.run('apt-get install -y etcd-client');
     await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes`);
     await leader.powerOff();
-    const [restore] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
-    await host.until(`${restore}`);
+    await host.until(RESTORE);
     await host.run(`etcdctl del ${KEY}; ${CTL} resume`);
     await write();
   });

@@ -145,7 +145,7 @@ END
 # may refer to, such as redis-managed.conf, all stay.
 purge() {
   rm -f $CONFIG $RESTARTED $DROP_IN $DROP_IN.before-quorate $AGENT_DROP_INS/50-setup-*
-  rm -f /etc/systemd/system/*.service.d/50-replaced-by-quorate.conf
+  rm -f /etc/systemd/system/*.service.d/50-replaced-by-quorate.conf /etc/systemd/system/*.service.d/50-setup-leader-key.conf
   for name in members.yaml secret ca.key ca.pem host.key monitor.key monitor.pem; do rm -f "/etc/quorate/$name"; done
   for file in $STATE/*; do if [ ! -d "$file" ]; then rm -f "$file"; fi; done
   rm -rf $CACHE /run/quorate-rights /run/quorate-members /run/quorate-block /run/private/quorate-block

@@ -113,10 +113,14 @@ export function unusedPath(path: string, number = 1): string {
   return existsSync(candidate) ? unusedPath(path, number + 1) : candidate;
 }
 
-/** None if the directory exists. */
+/** None if the directory exists. If a plan has several for one directory, the first creates and removes it. */
 export function directorySteps(path: string, mode: number): readonly Step[] {
-  const apply = () => mkdir(path, { recursive: true }).then(() => chmod(path, mode));
-  const undo = async () => (existsSync(path) ? rmdir(path) : undefined);
+  let isOwn = false;
+  const apply = async (): Promise<void> => {
+    isOwn = (await mkdir(path, { recursive: true })) !== undefined;
+    await chmod(path, mode);
+  };
+  const undo = async () => (isOwn && existsSync(path) ? rmdir(path) : undefined);
   return existsSync(path) ? [] : [{ text: `create ${path}`, apply, undo }];
 }
 

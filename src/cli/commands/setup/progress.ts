@@ -84,7 +84,7 @@ export class Progress {
   /** Shows the changes, which `finish` reports too. Returns false for a dry run, and throws like `apply`. */
   async confirm(heading: string, changes: readonly string[]): Promise<boolean> {
     const { dryRun, yes } = this.#options;
-    const added = changes.filter((text) => !this.#changes.has(text));
+    const added = [...new Set(changes)].filter((text) => !this.#changes.has(text));
     for (const text of added) this.#changes.add(text);
     if (added.length > 0) this.say([heading, ...added.map((text) => `  ${printable(text)}`)].join('\n'));
     if (dryRun === true) return false;

@@ -1,18 +1,21 @@
 // Keeps Patroni from promoting a server while its hosts move to Quorate, and then retires it on each of them. A pause
 // alone would not do: anyone can resume the cluster, and the standbys would then elect a second primary.
 
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { directorySteps, writeSteps, type Step } from '../../../platform/files/steps.js';
-import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
+import { directorySteps, remove, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { unitsNamed, unitWord, type Unit } from '../../../platform/processes/systemd-units.js';
 import { pollUntil, systemTimers } from '../../../platform/timers.js';
 import type { Predecessor } from '../../contract/setup.js';
 import { SLOT_PREFIX } from '../host/site.js';
+import { AGENT_UNIT } from './agent-access.js';
 import { runProgram } from './installations.js';
 import { withSession } from './local.js';
-import { leaderKey, listMembers, patronictl, readDynamic, type Dynamic, type Member } from './patroni-member.js';
+import { leaderKeyCommand, listMembers, patronictl, readDynamic, type Dynamic, type Member } from './patroni-member.js';
 import { isOn } from './patroni-file.js';
 
-/** The key of the dynamic configuration that keeps the operator's values, for the way back. */
+/** The key of the dynamic configuration that keeps the operator's values. Must match bin/quorate-leader-key. */
 const FORMER = 'before_quorate';
 const DEFAULTS = { ttl: 30, maximum_lag_on_failover: 1_048_576 };
 
@@ -97,10 +100,33 @@ AssertPathExists=!/etc/systemd/system/multi-user.target.wants/quorated.service
  * systemd forget the `KillMode` that spares PostgreSQL.
  */
 export function guardSteps({ name }: Unit): readonly Step[] {
-  const directory = `/etc/systemd/system/${name}.d`;
-  const written = writeSteps({ path: `${directory}/${GUARD_NAME}`, text: GUARD, mode: 0o644 });
-  // No step reloads the units, because enabling the monitor does.
-  return [...directorySteps(directory, 0o755), ...written];
+  return dropInSteps(dropInOf(name, GUARD_NAME), GUARD);
+}
+
+/** Must match bin/quorate-leader-key. A purge of the package removes these files too. */
+const KEEPER_NAME = '50-setup-leader-key.conf';
+
+/**
+ * For the leader. If the command is killed, its Patroni may stop later, or not return from a reboot, and the key would
+ * expire. So systemd makes the key permanent when Patroni stops, and before the agent can start the server.
+ */
+export async function keeperSteps(member: Member): Promise<readonly Step[]> {
+  const command = (await leaderKeyCommand(member, 'keep')).map(unitWord).join(' ');
+  const stepsFor = (unit: string, setting: string) =>
+    dropInSteps(
+      dropInOf(unit, KEEPER_NAME),
+      `# Exists until ts setup has finished.\n[Service]\n${setting}/usr/bin/env ${command}\n`,
+    );
+  return [...stepsFor(member.unit.name, 'ExecStopPost=-+'), ...stepsFor(AGENT_UNIT, 'ExecStartPre=+')];
+}
+
+function dropInOf(unit: string, name: string): string {
+  return `/etc/systemd/system/${unit}.d/${name}`;
+}
+
+/** No step reloads the units, because enabling the monitor does. */
+function dropInSteps(path: string, text: string): readonly Step[] {
+  return [...directorySteps(dirname(path), 0o755), ...writeSteps({ path, text, mode: 0o644 })];
 }
 
 export function vipManagers(): readonly Unit[] {
@@ -113,7 +139,10 @@ export function retirementOf(member: Member): Predecessor['retirement'] {
     // Unless it is paused, Patroni stops PostgreSQL when it exits.
     await pause(member);
     await runProgram(['systemctl', 'stop', name]);
-    await leaderKey(member, 'keep');
+    const keepers = [name, AGENT_UNIT].map((unit) => dropInOf(unit, KEEPER_NAME));
+    // systemd does not report whether its attempt has failed.
+    if (keepers.every((path) => existsSync(path))) await runProgram(await leaderKeyCommand(member, 'keep'));
+    for (const path of keepers.toReversed()) await remove(path);
     if (ownsAllSlots(readDynamic(member))) await withSession(member.local, (session) => session.query(DROP_COPIES));
     await runProgram(['systemctl', 'disable', name]);
   };

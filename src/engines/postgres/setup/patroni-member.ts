@@ -2,14 +2,16 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import * as z from 'zod/mini';
 import { errorMessage } from '../../../platform/errors.js';
 import { readOrEmpty } from '../../../platform/files/optional-file.js';
+import { packageFile } from '../../../platform/files/package-file.js';
 import { parseJson } from '../../../platform/json.js';
 import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
 import { asUser } from '../../../platform/users.js';
 import { refusal } from '../../contract/setup.js';
-import { runProgram } from './installations.js';
+import { asOwner, runProgram } from './installations.js';
 import type { Local } from './local.js';
 import { isPatroniFile, readPatroniFile, type PatroniFile } from './patroni-file.js';
 
@@ -75,27 +77,10 @@ function patronictlOf({ unit }: Member): string {
   return program === undefined ? 'patronictl' : join(dirname(program), 'patronictl');
 }
 
-/**
- * No command of patronictl writes the leader key, so this uses its library. As a client of that kind, Patroni has no
- * lease in version 3 of etcd's API, and its keys never expire. In version 2 they need a time.
- */
-const LEADER_KEY_SCRIPT = `
-import sys
-from patroni.config import Config
-from patroni.dcs import get_dcs
-config = dict(Config(sys.argv[1], validator=None).copy(), patronictl=True)
-store = get_dcs(config)
-leader = store.get_cluster().leader
-if sys.argv[2] == 'keep' and leader and leader.name == config['name']:
-    if type(store).__name__ == 'Etcd':
-        store.set_ttl(50 * 365 * 86400)
-    if not store.take_leader():
-        sys.exit('etcd has not stored the leader key')
-`;
-
-/** `keep` makes the leader key permanent if this member, whose Patroni must be stopped, holds it. `read` rehearses that. */
-export async function leaderKey(member: Member, action: 'read' | 'keep'): Promise<void> {
+/** The command line of bin/quorate-leader-key, with Patroni's interpreter and as the server's user. */
+export async function leaderKeyCommand(member: Member, action: 'read' | 'keep'): Promise<readonly string[]> {
   const script = await runProgram(['sh', '-c', 'head -c 200 "$(command -v "$0")"', patronictlOf(member)]);
   const interpreter = /^#! *(.*python.*)/.exec(script)?.[1]?.trim().split(/ +/) ?? ['python3'];
-  await runProgram([...interpreter, '-c', LEADER_KEY_SCRIPT, member.file.path, action], member.local.owner);
+  const program = fileURLToPath(packageFile('bin/quorate-leader-key'));
+  return asOwner([...interpreter, program, member.file.path, action], member.local.owner);
 }

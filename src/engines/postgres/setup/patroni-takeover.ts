@@ -15,9 +15,19 @@ import type { PostgresGroup } from '../host/keys.js';
 import { firstValue } from '../sql/session.js';
 import { isRunning } from './hand-over.js';
 import { planPrimary, planStandby } from './in-place.js';
+import { runProgram } from './installations.js';
 import { placeOf, withSession, type Local } from './local.js';
-import { guardSteps, holdStep, isHeld, ownsAllSlots, pauseSteps, retirementOf, vipManagers } from './patroni-hold.js';
-import { dynamicFileOf, leaderKey, listMembers, readDynamic, type Member } from './patroni-member.js';
+import {
+  guardSteps,
+  holdStep,
+  isHeld,
+  keeperSteps,
+  ownsAllSlots,
+  pauseSteps,
+  retirementOf,
+  vipManagers,
+} from './patroni-hold.js';
+import { dynamicFileOf, leaderKeyCommand, listMembers, readDynamic, type Member } from './patroni-member.js';
 import { isOn, type PatroniFile } from './patroni-file.js';
 
 export const BY_HAND =
@@ -58,7 +68,8 @@ export async function planLeader(member: Member, request: MasterRequest) {
   const mayContinue = isSynchronous && !isOn(dynamic['synchronous_mode_strict']);
   const groupKeys = { ...plan.groupKeys, ...(mayContinue && { 'postgres.when_alone': 'continue' }) };
   const checks = [...(plan.checks ?? []), ...(await clusterChecks(member))];
-  return { ...withHandOver(member, { ...plan, checks, steps: [holdStep(member), ...plan.steps] }), groupKeys };
+  const steps = [holdStep(member), ...plan.steps, ...(await keeperSteps(member))];
+  return { ...withHandOver(member, { ...plan, checks, steps }), groupKeys };
 }
 
 export async function planFollower(member: Member, request: ReplicaRequest): Promise<Preparation> {
@@ -169,7 +180,7 @@ async function requireReplaceable(member: Member, request: MasterRequest | Repli
       `Set KillMode=process with systemctl edit ${unit.name}, and repeat the command.`,
     );
   }
-  await leaderKey(member, 'read').catch((error: unknown) => {
+  await runProgram(await leaderKeyCommand(member, 'read')).catch((error: unknown) => {
     const reason = errorMessage(error).split('\n').at(-1);
     throw refusal(`cannot use Patroni's library to keep its leader key from expiring: ${reason}`, BY_HAND);
   });
