@@ -17,7 +17,7 @@ import { administer, type Call } from './admin.js';
 import { lastNamed, placeOf, quoted, readDirectives, type Directive } from './directives.js';
 import type { Inspected } from './local-server.js';
 import { requireNotOverridden, requireOnlyReader } from './other-readers.js';
-import { rehearse } from './rehearsal.js';
+import { canRehearse, rehearse } from './rehearsal.js';
 
 export const MANAGED_NAME = 'redis-managed.conf';
 
@@ -191,9 +191,8 @@ function defaultUserLine({ conf, title }: Inspected, changes: readonly Change[])
 /** Returns what the operator must know. */
 async function requireStart({ title, conf, info, settings, process }: Inspected, directives: readonly Directive[]) {
   const pid = Number(info.get('process_id'));
-  // Without CAP_SYS_PTRACE, even root cannot tell which program a process runs.
-  if (process === null || !existsSync(`/proc/${pid}/root`))
-    return [`Check: the process of ${title} cannot be seen, so its next start was not rehearsed`];
+  if (process === null || !canRehearse(pid))
+    return [`Check: the process of ${title} or its files cannot be seen, so its next start was not rehearsed`];
   const obstacle = await rehearse(directives, { pid, dir: settings.get('dir') ?? '' });
   if (obstacle === null) return [];
   const { directive, reason } = obstacle;

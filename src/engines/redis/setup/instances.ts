@@ -37,6 +37,11 @@ export async function findInstances(files: readonly string[] | null): Promise<re
   return [...named.map((conf) => ({ port: conf.address.port, conf })), ...others].toSorted((a, b) => a.port - b.port);
 }
 
+/** The files with which servers of this host may run. They are not read, and need not exist. */
+export async function possibleFiles(): Promise<readonly string[]> {
+  return [...USUAL_FILES, ...(await Promise.all(serverProcesses().map(possibleFilesOf))).flat()];
+}
+
 /** Several files may have the same port, but only one server can. */
 async function runningWith(confs: readonly RedisConf[]): Promise<readonly RedisConf[]> {
   const found = confs.map(async (conf) => {
@@ -80,21 +85,25 @@ function serverProcesses(): readonly ServerProcess[] {
   });
 }
 
+async function instanceOf(server: ServerProcess): Promise<Instance> {
+  const confs = (await possibleFilesOf(server))
+    .map(readRedisConf)
+    .filter(({ address }) => server.ports.includes(address.port));
+  const [conf = null] = await runningWith(confs);
+  return { port: conf?.address.port ?? Math.min(...server.ports), conf };
+}
+
 /** Any user can start a process with that name, so a file counts only if it or its directory belongs to that user. */
-async function instanceOf({ pid, uid, ports }: ServerProcess): Promise<Instance> {
-  const port = Math.min(...ports);
+async function possibleFilesOf({ pid, uid, ports }: ServerProcess): Promise<readonly string[]> {
   const host = /^\S+ ([\d.]+):\d/.exec(readOrEmpty(`/proc/${pid}/cmdline`))?.[1] ?? '127.0.0.1';
   const directories = ['/etc/redis', '/etc/valkey', linkAt(`/proc/${pid}/cwd`)];
   const nearby = directories.flatMap((each) => entriesOf(each).map((name) => join(each, name)));
-  const told = await fileOf(() => ({ host, port }), null);
+  const told = await fileOf(() => ({ host, port: Math.min(...ports) }), null);
   const guessed = [...filesOfUnit(pid), ...nearby.filter((file) => file.endsWith('.conf'))];
-  const confs = [...new Set(told === null ? guessed : [told])]
-    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
-    .filter((file) => uid === 0 || [file, dirname(file)].some((path) => statSync(path).uid === uid))
-    .map(readRedisConf)
-    .filter(({ address }) => ports.includes(address.port));
-  const [conf = null] = await runningWith(confs);
-  return { port: conf?.address.port ?? port, conf };
+  const isOwn = (file: string) => uid === 0 || [file, dirname(file)].some((path) => statSync(path).uid === uid);
+  return [...new Set(told === null ? guessed : [told])].filter((file) =>
+    orElse(() => statSync(file).isFile() && isOwn(file), false),
+  );
 }
 
 /** The paths among the arguments with which systemd has started it, except for the program. */

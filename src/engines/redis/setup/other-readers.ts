@@ -8,7 +8,7 @@ import { refusal } from '../../contract/setup.js';
 import { textOf } from '../connection/reply.js';
 import { administer } from './admin.js';
 import { placeOf, readDirectives } from './directives.js';
-import { findInstances } from './instances.js';
+import { possibleFiles } from './instances.js';
 import type { Inspected } from './local-server.js';
 
 /** The file decides the role and the fence with which the server starts. */
@@ -59,21 +59,20 @@ export async function requireNoSentinel({ title, conf, login }: Inspected): Prom
   );
 }
 
-/** The line that includes the file, in the configuration of a running server or in a file beside it. */
+/** The line that includes the file, in a file beside it or in one with which a server may run. */
 async function findInclusion(file: string): Promise<string | undefined> {
   const own = realpathSync(file);
   const beside = readdirSync(dirname(file)).flatMap((name) =>
     name.endsWith('.conf') ? join(dirname(file), name) : [],
   );
-  const running = (await findInstances(null)).flatMap(({ conf }) => conf?.file ?? []);
-  return [...running, ...beside].flatMap((other) => {
+  return [...new Set([...(await possibleFiles()), ...beside])].flatMap((other) => {
     try {
       const directives = realpathSync(other) === own ? [] : readDirectives(other);
       const index = directives.findIndex((each) => realpathSync(each.file) === own);
       const inclusion = directives.slice(0, Math.max(index, 0)).findLast(({ name }) => name === 'include');
       return inclusion === undefined ? [] : placeOf(inclusion);
     } catch {
-      // No server could start with a file that root cannot read.
+      // No server could start with a file that root cannot read. In a container, the file belongs to the image.
       return [];
     }
   })[0];

@@ -4,7 +4,7 @@
 
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readlinkSync } from 'node:fs';
 import { chown, mkdtemp, readFile, readlink, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -22,6 +22,15 @@ export interface RunningServer {
   readonly pid: number;
   /** Its working directory. */
   readonly dir: string;
+}
+
+/**
+ * Only root can take another process's view of the file systems, as in another container. Without CAP_SYS_PTRACE, even
+ * root cannot.
+ */
+export function canRehearse(pid: number): boolean {
+  if (!existsSync(`/proc/${pid}/root`)) return false;
+  return process.getuid?.() === 0 || readlinkSync(`/proc/${pid}/ns/mnt`) === readlinkSync('/proc/self/ns/mnt');
 }
 
 /** Null if the server would start. */
