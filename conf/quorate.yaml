@@ -287,6 +287,8 @@ groups:
       # For all servers.
       #parameters: { max_connections: 200 }
       #pg_hba: [host app app 10.0.0.0/24 scram-sha-256]
+      # Custom parameters whose values differ between the hosts on purpose.
+      #per_host_parameters: [app.zone]
       # See docs/guides/backups.md#postgresql
       #pgbackrest:
         #stanza: main

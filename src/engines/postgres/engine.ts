@@ -84,9 +84,10 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
 function sharedPartOf({
   parameters = {},
   pg_hba = [],
+  per_host_parameters = [],
   never_synchronous = [],
 }: Partial<SharedSettings> = {}): SharedSettings {
-  return { parameters, pg_hba, never_synchronous };
+  return { parameters, pg_hba, per_host_parameters, never_synchronous };
 }
 
 async function observe(prober: Prober, timeoutMs: number): Promise<Sighting | null> {

@@ -22,6 +22,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
     'postgres.when_alone',
     'postgres.never_synchronous',
     'postgres.parameters',
+    'postgres.per_host_parameters',
     'postgres.pg_hba',
   ],
   sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],

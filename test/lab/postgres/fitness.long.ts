@@ -13,7 +13,7 @@ import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
 import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
-import { tsOn } from '../../kit/lab/hosts/ts-command.js';
+import { succeedOn, tsOn } from '../../kit/lab/hosts/ts-command.js';
 import type { PostgresLab, PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
 import { usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
@@ -80,12 +80,11 @@ describe("a PostgreSQL standby whose host is unlike the master's", () => {
     const provide = ({ server, address }: PostgresLabHost, secret: string) =>
       appendFileSync(join(server.dataDir, 'postgresql.auto.conf'), `app.secret = ${secret}\napp.host = '${address}'\n`);
     for (const host of [master, fit]) provide(host, 'x');
-    await lab.shows(master, new RegExp(`${unfit.address} not promotable.*the setting app\\.secret`));
+    await lab.shows(master, new RegExp(`${unfit.address} not promotable.*runs without .*the setting app\\.secret`));
     provide(unfit, 'y');
-    await lab.shows(
-      master,
-      new RegExp(`${unfit.address} not promotable.*without the master's value of app\\.secret\\.`),
-    );
+    await lab.shows(master, new RegExp(`${unfit.address} not promotable.*than the master for app\\.secret\\.`));
+    await succeedOn(master, 'config', 'set', 'postgres.per_host_parameters', '[app.secret]');
+    await lab.settle();
     provide(unfit, 'x');
     await lab.settle();
   });

@@ -19,6 +19,16 @@ const network: Kind<string> = {
       : { problem: 'is not a network', hint: 'an address and a prefix length, as in 10.0.0.0/24' },
 };
 
+const MAX_PER_HOST = 20;
+
+const customName: Kind<string> = {
+  form: 'the name of a custom parameter',
+  read: (input) =>
+    typeof input === 'string' && /^\w{1,63}\.[\w.]{1,63}$/.test(input)
+      ? { value: input.toLowerCase() }
+      : { problem: 'is not the name of a custom parameter', hint: 'such a name has a dot, as in app.zone' },
+};
+
 const pgbackrest = z.strictObject({
   stanza: required(plainName, 'The pgBackRest stanza for backups and restores. Its `pg1` must be the local server.'),
   program: withDefault(absolutePath, '/usr/bin/pgbackrest', 'The pgBackRest executable.'),
@@ -55,6 +65,11 @@ export const SHARED_SETTINGS = {
     hbaRule,
     'Rules for `pg_hba.conf` on all servers. They precede the rules in that file.',
     MAX_SHARED,
+  ),
+  per_host_parameters: optionalList(
+    customName,
+    'Custom parameters, such as `app.zone`, whose values differ between the hosts on purpose. A standby with another value than the master can still be promoted.',
+    MAX_PER_HOST,
   ),
 };
 

@@ -58,15 +58,15 @@ export async function describeSettings(
     missing: hasAddresses ? [] : ['the virtual addresses in listen_addresses'],
     provided: [...provided],
     expected: provided.filter((each) => next.includes(each)),
-    custom: Object.fromEntries(custom.map(([name, value]) => [name, digestOf(site, value)])),
+    custom: Object.fromEntries(custom.map(([name, value]) => [name, digestOf(site, name, value)])),
   };
 }
 
-/** The value may be a secret. Null if it names this host, and so is meant to differ. */
-function digestOf({ server }: Site, value: string): string | null {
+/** The value may be a secret. Null if it is meant to differ, as one that names this host is. */
+function digestOf({ server, settings }: Site, name: string, value: string): string | null {
   const ownNames = [splitAddress(server).host, hostname(), hostname().split('.')[0]];
   const isOwn = (value.match(/[\w.-]+/g) ?? []).some((word) => ownNames.includes(word));
-  return isOwn ? null : createHash('sha256').update(value).digest('hex');
+  return isOwn || settings.per_host_parameters.includes(name) ? null : createHash('sha256').update(value).digest('hex');
 }
 
 const ON = /^(?:on|t|y|1)/i;

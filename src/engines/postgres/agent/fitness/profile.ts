@@ -38,19 +38,23 @@ export function shortfalls(standby: Standby, master: Profile): readonly string[]
   const { profile: own } = standby;
   const missing = own.missing.filter((each) => !master.missing.includes(each));
   const unprovided = master.expected.filter((each) => !own.provided.includes(each));
-  const custom = Object.entries(master.custom).flatMap(([name, digest]) => {
-    if (own.custom[name] === undefined) return `the setting ${name}`;
-    return digest === null || own.custom[name] === digest ? [] : `the master's value of ${name}`;
-  });
+  const custom = Object.keys(master.custom);
+  const unset = custom.flatMap((name) => (own.custom[name] === undefined ? `the setting ${name}` : []));
+  const unlike = custom.filter((name) => name in own.custom && ![null, own.custom[name]].includes(master.custom[name]));
   const collations = Object.entries(master.collations).flatMap(([name, version]) =>
     (own.collations[name] ?? version) === version ? [] : `${name} (${own.collations[name]} instead of ${version})`,
   );
   const found = [
     [missing, 'unlike the master, it lacks', 'Provide the same on its host'],
     [
-      [...unprovided, ...custom],
+      [...unprovided, ...unset],
       'unlike the master, it runs without',
       'Configure it like the master, and reload or restart it',
+    ],
+    [
+      unlike,
+      'it has another value than the master for',
+      'Configure it like the master, or list a parameter that differs on purpose in the setting postgres.per_host_parameters',
     ],
     [
       collations,
