@@ -286,7 +286,8 @@ function whyNoSpace(request: SpaceRequest, gone: readonly Manifest[]): string | 
   const freed = bytesOf(gone);
   const held = bytesOf(entries) - freed;
   if (written + wanted > SMALL_BYTES && held + written + wanted > maxBytes) {
-    return `${sizeText(held)} are already stored, and lost_and_found.max_bytes allows ${sizeText(maxBytes)}: raise it, or ${ADVICE}`;
+    const problem = `${sizeText(written + wanted)} are needed, ${sizeText(held)} are already stored, and lost_and_found.max_bytes allows ${sizeText(maxBytes)}`;
+    return written + wanted > maxBytes ? `${problem}: raise it` : `${problem}: raise it, or ${ADVICE}`;
   }
   if (free + freed - RESERVE_BYTES >= wanted) return null;
   return `${sizeText(free)} are free in ${directory}, and ${sizeText(wanted + RESERVE_BYTES)} are needed: free some space, or ${ADVICE}`;

@@ -30,9 +30,13 @@ describe('space for a lost-and-found entry', () => {
     expect(plan([saved(1, 4, 17), saved(2, 4, null)])).to.deep.equal({ reason: null, removed: ['day-2'] });
     expect(plan([saved(1, 4, 17), saved(2, 4, 17)])).to.deep.equal({
       reason:
-        '8000 MB are already stored, and lost_and_found.max_bytes allows 10000 MB: raise it, or remove entries with `ts lost drop ID` (see `ts lost list`)',
+        '4000 MB are needed, 8000 MB are already stored, and lost_and_found.max_bytes allows 10000 MB: raise it, or remove entries with `ts lost drop ID` (see `ts lost list`)',
       removed: [],
     });
+  });
+
+  it('is not to be freed by the operator if the limit is too low anyway', () => {
+    expect(plan([saved(1, 1, 17)], { wanted: 11 * GB }).reason).to.match(/allows 10000 MB: raise it$/);
   });
 
   it('is not freed if it would still be insufficient', () => {
