@@ -16,7 +16,7 @@ export interface Guard {
    * Starts a guard that does not know the server yet, and changes no deadline. Resolves with null once the guard would
    * answer `arm` promptly, and otherwise with the reason. Never rejects.
    */
-  prepare?(): Promise<string | null>;
+  start?(): Promise<string | null>;
 }
 
 /** On the `hostNowMs` clock, so that a delayed request cannot extend a lease. */

@@ -18,7 +18,7 @@ export class GuardProgram implements Enforcer {
 
   /** Null once the guard would answer promptly, and otherwise the reason. Never rejects. */
   async start(server: ServerId): Promise<string | null> {
-    return (await this.#guardOf(server).prepare?.()) ?? null;
+    return (await this.#guardOf(server).start?.()) ?? null;
   }
 
   /** Never rejects. Wait for one command before the next. */

@@ -51,8 +51,7 @@ export async function walRoomOf({ dataDir }: Site, session: Session): Promise<Wa
  * system. The agent recognizes its own value by the plus sign, also in a clone.
  */
 export async function slotLimitOf({ dataDir }: Pick<Site, 'dataDir'>, maxWalMegabytes: number): Promise<string> {
-  const disk = await statfs(join(dataDir, 'pg_wal')).catch(() => null);
-  const half = disk === null ? Number.POSITIVE_INFINITY : Math.floor((disk.blocks * disk.bsize) / 2 / MIB);
+  const half = Math.floor((await walDiskOf(dataDir)).totalBytes / 2 / MIB);
   return `+${Math.max(maxWalMegabytes, Math.min(SLOT_WAL_FACTOR * maxWalMegabytes, half))}`;
 }
 
@@ -64,10 +63,16 @@ export async function keptMegabytesOf(
   { dataDir }: Pick<Site, 'dataDir'>,
   { maxWalMegabytes, walBytes }: { readonly maxWalMegabytes: number; readonly walBytes: number },
 ): Promise<number> {
-  const disk = await statfs(join(dataDir, 'pg_wal')).catch(() => null);
-  const room = disk === null ? Number.POSITIVE_INFINITY : (disk.bavail * disk.bsize + walBytes) / MIB;
+  const room = ((await walDiskOf(dataDir)).freeBytes + walBytes) / MIB;
   const steps = [1, 2, 4].map((divisor) => Math.floor(maxWalMegabytes / divisor));
   return steps.find((kept) => 2 * kept <= room - maxWalMegabytes) ?? 0;
+}
+
+/** The sizes are infinite while the directory cannot be read, as before the first clone. */
+async function walDiskOf(dataDir: string): Promise<{ readonly totalBytes: number; readonly freeBytes: number }> {
+  const unknown = { blocks: Number.POSITIVE_INFINITY, bavail: Number.POSITIVE_INFINITY, bsize: 1 };
+  const { blocks, bavail, bsize } = await statfs(join(dataDir, 'pg_wal')).catch(() => unknown);
+  return { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
 }
 
 /** SQL for the agent's value of a setting, which has a plus sign. It is null if the setting is not the agent's. */

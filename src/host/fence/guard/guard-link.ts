@@ -47,7 +47,7 @@ export class GuardLink {
         this.#listeners.set(server, onLost);
         return this.#send(server, { deadline, refusal: refusal() });
       },
-      prepare: async () => (this.#known.has(server) ? null : this.#send(server, { refusal: refusal() })),
+      start: async () => (this.#known.has(server) ? null : this.#send(server, { refusal: refusal() })),
     };
   }
 
