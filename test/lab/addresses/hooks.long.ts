@@ -86,7 +86,8 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     expect(cloud.owner()).to.equal(null);
     await lab.repair();
     await lab.settle();
-    await expectAt(old);
+    // A monitor that returns late has lost the master.
+    await expectAt((await lab.master()).number);
   });
 
   it('is claimed repeatedly while the claim fails; a note has the reason, and the new master accepts writes', async () => {
