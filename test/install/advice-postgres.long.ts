@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { followAdvice, type Situation } from './follow-advice.js';
+import { itFollowsAdvice, quoted, said, type Situation } from './follow-advice.js';
 import { POSTGRES_DATA, POSTGRES_PORT, PSQL, templatedPrimary, templatedStandby } from './pasts.js';
 import { asTyped, InstallSite } from './site.js';
 
@@ -7,41 +7,65 @@ const ORDER = `PGPASSWORD=shop timeout 20 psql -Xq -c 'insert into orders defaul
   'host=10.0.0.5,10.0.0.6,10.0.0.7 port=${POSTGRES_PORT} user=shop target_session_attrs=read-write connect_timeout=3'`;
 const CONFIG_FILE = '/etc/postgresql/15/main/postgresql.conf';
 const SYNC_FILE = '/etc/postgresql/15/main/conf.d/sync.conf';
+const OTHER_DATA = `systemctl stop quorate-postgres postgresql@15-main; cd /
+  runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl stop -D ${POSTGRES_DATA} || true
+  rm -r ${POSTGRES_DATA} /srv/fast/*; runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync ${POSTGRES_DATA}
+  rm ${POSTGRES_DATA}/{postgresql,pg_hba,pg_ident}.conf; systemctl start quorate-postgres`;
 
-const SITUATIONS: readonly Situation[] = [
-  {
-    title: 'a parameter that needs a restart',
+const SITUATIONS: Readonly<Record<string, Situation>> = {
+  'a parameter that needs a restart': {
     arrange: 'ts config set postgres.parameters.shared_buffers 96MB',
     ask: 'ts show server',
     advice: 'restart',
     outcome: `${PSQL} -c 'show shared_buffers' | grep 96MB && ts switchover 10.0.0.5`,
   },
-  {
-    title: 'a parameter that the servers refuse',
+  'a parameter that the servers refuse': {
     arrange: 'ts config set postgres.parameters.work_mem plenty',
     ask: 'ts show server',
     advice: 'config unset',
     outcome: '! ts show server | grep work_mem',
   },
-  {
-    title: "the operator's own synchronous standbys",
+  "the operator's own synchronous standbys": {
     arrange: `echo "synchronous_standby_names = 'ANY 1 (ts02, ts03)'" > ${SYNC_FILE}; ${PSQL} -c 'select pg_reload_conf()'`,
     ask: 'ts show server',
     advice: 'config set postgres.acknowledgements',
     outcome: ORDER,
   },
-  {
-    title: "a standby that has another cluster's data",
+  'a standby that is behind': {
+    ask: quoted('src/texts/refusals.ts', 'shows that they have caught up'),
+    advice: 'show server --wide',
+    outcome: said('Lag'),
+  },
+  "a Sentinel client's failover that would lose an unlogged table": {
+    arrange: `${PSQL} -c 'create unlogged table sessions as select 1'
+      sed -i '/^monitor:/a\\  password: admin' /etc/quorate/quorate.yaml; systemctl restart quorated; until ts show server; do sleep 1; done`,
+    ask: 'redis-cli -h 10.0.0.5 -p 26379 -a admin sentinel failover main',
+    advice: 'switchover --yes',
+    outcome: `ts switchover 10.0.0.5 --yes && ${PSQL} -c 'drop table sessions'`,
+  },
+  'rows that only a former master has': {
+    arrange: `cd /; for pid in $(${PSQL} -c 'select pid from pg_stat_replication'); do kill -STOP $pid; done
+      ${PSQL} shop -c 'set synchronous_commit = local' -c 'insert into orders values (4711)'
+      pkill -KILL -x postgres`,
+    ask: "ts lost show $(ts lost list | grep -oE '[0-9]{8}T[^ ]+')",
+    advice: 'lost show --sql',
+    outcome: said('4711'),
+  },
+  "a standby that has another cluster's data": {
     on: 7,
-    arrange: `systemctl stop quorate-postgres postgresql@15-main; cd /
-      runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl stop -D ${POSTGRES_DATA} || true
-      rm -r ${POSTGRES_DATA} /srv/fast/*; runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync ${POSTGRES_DATA}
-      rm ${POSTGRES_DATA}/{postgresql,pg_hba,pg_ident}.conf; systemctl start quorate-postgres`,
+    arrange: OTHER_DATA,
     ask: 'ts show server',
     advice: 'reinit',
     outcome: `${PSQL} shop -c 'select from orders'`,
   },
-];
+  'data that is to replace that of the group': {
+    on: 7,
+    arrange: OTHER_DATA,
+    ask: 'ts show server',
+    advice: 'adopt',
+    outcome: `ts show server | grep -E '^10.0.0.7\\S* +master ' && ! { ${PSQL} -l; } | grep shop`,
+  },
+};
 
 describe('three stock hosts on which a role has installed PostgreSQL with standbys', function () {
   this.timeout(400_000).bail(true);
@@ -127,6 +151,5 @@ describe('three stock hosts on which a role has installed PostgreSQL with standb
     await site.settle();
   });
 
-  for (const situation of SITUATIONS)
-    it(`follow the advice for ${situation.title}`, () => followAdvice(site, situation));
+  itFollowsAdvice(() => site, SITUATIONS);
 });

@@ -1,11 +1,13 @@
 // Brings about a situation on stock hosts, and runs the command that Quorate then advises, as it is printed.
+// test/unit/cli/advice.test.ts requires a situation for each command and option that the source advises.
 
 import { expect } from 'chai';
-import { suggestedCommands } from '../kit/suggested-commands.js';
+import { readText } from '../kit/source/source-tree.js';
+import { optionsOf, suggestedCommands } from '../kit/suggested-commands.js';
+import { waitFor } from '../kit/wait-for.js';
 import type { InstallSite } from './site.js';
 
 export interface Situation {
-  readonly title: string;
   /** The last byte of the address of the host for the scripts, and for the advice. Default: 5. */
   readonly on?: number;
   /** The host for the advice, if the message sends the operator to another. */
@@ -13,12 +15,16 @@ export interface Situation {
   readonly arrange?: string;
   /** Repeated until it prints the advice. */
   readonly ask: string;
-  /** How the advised command begins, without the program's name. */
+  /** What the message tells the operator to do before the command. */
+  readonly remedy?: string;
+  /** How the advised command begins, without the program's name, and then all its options other than `--group`. */
   readonly advice: string;
-  /** What the operator puts in the place of a placeholder. */
+  /** What the operator puts in the place of a placeholder. The shell expands it. */
   readonly values?: Readonly<Record<string, string>>;
-  /** Variables for the advised command, as in `EDITOR=true`. */
-  readonly environment?: string;
+  /** What the operator adds if the message only names the command. The shell expands it. */
+  readonly operands?: string;
+  /** Precedes the advised command, as `EDITOR=true` or `timeout 5` does. */
+  readonly prefix?: string;
   /** That of the advised command, which reports the problem if it only looks. Default: 0. */
   readonly exitCode?: number;
   /** Repeated until it succeeds. The file `advised` has the output. It may also end the situation for the next one. */
@@ -27,36 +33,57 @@ export interface Situation {
   readonly isUnsettled?: true;
 }
 
-const WAIT_MS = 45_000;
+const WAIT_MS = 90_000;
+
+/** For `outcome`. */
+export const said = (text: string): string => `tr -s ' \\r\\n' ' ' < advised | grep -Fe '${text}'`;
+export const lacks = (text: string): string => `! ts status --all | tr -s ' \\n' ' ' | grep -F '${text}'`;
+
+/** For `ask`, if a test cannot produce the message at will: prints the lines of its source, with `value` for each expression. */
+export function quoted(path: string, text: string, value = ''): string {
+  const lines = readText(path)
+    .split('\n')
+    .filter((line) => line.includes(text));
+  return `cat <<END\n${lines
+    .join('\n')
+    .replaceAll(/[`']/g, '.')
+    .replaceAll(/\$\{[^}]*\}/g, () => value)}\nEND`;
+}
+
+/** Declares a test for each situation, by its title. */
+export function itFollowsAdvice(site: () => InstallSite, situations: Readonly<Record<string, Situation>>): void {
+  for (const [title, situation] of Object.entries(situations))
+    it(`follow the advice for ${title}`, () => followAdvice(site(), situation));
+}
 
 export async function followAdvice(site: InstallSite, situation: Situation): Promise<void> {
-  const {
-    on = 5,
-    adviceOn = on,
-    arrange,
-    ask,
-    advice,
-    values = {},
-    environment = '',
-    exitCode = 0,
-    outcome,
-  } = situation;
-  const host = site.host(`10.0.0.${on}`);
-  if (arrange !== undefined) await host.run(arrange);
-  // A message may be wrapped.
-  const message = await host.until(
-    `{ ${ask}; } 2>&1 | tr -s ' \\n' ' ' > said; cat said; grep -qF 'ts ${advice}' said`,
-    WAIT_MS,
-  );
-  const words = suggestedCommands(message).find((each) => each.join(' ').startsWith(advice)) ?? [];
-  expect(words, message).to.have.length.above(0);
-  const command = words.map((word) => values[word] ?? (word.includes(' ') ? `"${word}"` : word)).join(' ');
-  const { code, output } = await site
-    .host(`10.0.0.${adviceOn}`)
-    .attempt(
-      `set +e; echo y | ${environment} script -qec 'ts ${command}' /dev/null > advised; code=$?; cat advised; exit $code`,
-    );
-  expect(code, `ts ${command}\n${output}`).to.equal(exitCode);
-  await host.until(outcome, WAIT_MS);
+  const { on = 5, adviceOn = on, arrange = '', remedy = '', values = {}, operands = '', prefix = '' } = situation;
+  const [host, advised] = [site.host(`10.0.0.${on}`), site.host(`10.0.0.${adviceOn}`)];
+  await host.run(arrange);
+  const words = await awaitAdvice(() => host.attempt(`set +e; ${situation.ask}`), situation.advice.split(' '));
+  await host.run(remedy);
+  const command = words.map((word) => values[word] ?? (word.includes(' ') ? `'${word}'` : word)).join(' ');
+  const { code, output } =
+    await advised.attempt(`set +e; cat > command <<'END'\n${prefix} ts ${command} ${operands}\nEND
+    echo y | script -qec 'bash command' /dev/null > advised; code=$?; cat advised; exit $code`);
+  expect(code, `ts ${command}\n${output}`).to.equal(situation.exitCode ?? 0);
+  await host.until(situation.outcome, WAIT_MS);
   if (situation.isUnsettled !== true) await site.settle();
+}
+
+async function awaitAdvice(ask: () => Promise<{ readonly output: string }>, advice: readonly string[]) {
+  const beginning = advice.filter((word) => !word.startsWith('--')).join(' ');
+  const isAdvice = (words: readonly string[]): boolean =>
+    words.join(' ').startsWith(beginning) && optionsOf(words).join() === optionsOf(advice).join();
+  let message = '';
+  const find = () => suggestedCommands(message).find(isAdvice);
+  const isAdvised = async (): Promise<boolean> => {
+    // A message may be wrapped.
+    message = (await ask()).output.replaceAll(/\s+/g, ' ');
+    return find() !== undefined;
+  };
+  await waitFor(`the advice ts ${advice.join(' ')}`, isAdvised, WAIT_MS).catch((cause: unknown) => {
+    throw new Error(`ts ${advice.join(' ')} is not advised: ${message}`, { cause });
+  });
+  return find() ?? [];
 }

@@ -3,6 +3,7 @@ import { NEXT_LEVEL } from '../kit/next-release.js';
 import { waitFor } from '../kit/wait-for.js';
 import { nextPackage } from './built-package.js';
 import type { DebianHost } from './debian-host.js';
+import { followAdvice, quoted, said } from './follow-advice.js';
 import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
@@ -96,9 +97,18 @@ for (const engine of ENGINES) {
       await underWrites(before, async () => {
         await install('next.deb', ['10.0.0.5', '10.0.0.6']);
         expect((await before.attempt('ts upgrade finish')).output).to.include('cannot be finished yet');
+        await followAdvice(site, {
+          ask: quoted('src/texts/refusals.ts', 'needs every host'),
+          advice: 'upgrade status',
+          outcome: said('needs an upgrade'),
+        });
         await install('quorate_0.1.0_amd64.deb', ['10.0.0.5']);
         await install('next.deb', ['10.0.0.7', '10.0.0.5']);
-        await before.run('ts upgrade finish');
+        await followAdvice(site, {
+          ask: 'ts upgrade',
+          advice: 'upgrade finish',
+          outcome: `ts upgrade | grep 'in force: ${NEXT_LEVEL}'`,
+        });
       });
       await site.settle();
       expect(await master()).to.equal(before);

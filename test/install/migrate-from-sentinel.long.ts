@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
+import { followAdvice } from './follow-advice.js';
 import { guideSteps } from './guide-steps.js';
 import { asTyped, InstallSite } from './site.js';
 
@@ -60,7 +61,14 @@ describe('three stock Debian hosts with Redis Sentinel', function () {
     const steps = [...readText(GUIDE).matchAll(/^## (\d\. .*)$/gm)].map(([, heading]) => `${GUIDE}#${heading}`);
     expect(steps).to.have.length(3);
     await site.follow(steps[0] ?? '');
-    const first = await site.host('10.0.0.5').run(asTyped(guideSteps(steps[1] ?? '', [])[0]?.script ?? '', []));
+    const [file] = /\S+$/.exec(guideSteps(steps[1] ?? '', [])[0]?.script.trim() ?? '') ?? [];
+    await followAdvice(site, {
+      ask: `ts check config ${file}`,
+      advice: 'setup --from',
+      outcome: 'true',
+      isUnsettled: true,
+    });
+    const first = await site.host('10.0.0.5').run('cat advised');
     expect(first).to.include('stop and disable redis-sentinel.service');
     await site.host('10.0.0.5').run('redis-cli -e SET during migration');
     const ask = 'redis-cli -p 26379 SENTINEL GET-MASTER-ADDR-BY-NAME telemetry | grep -x 10.0.0.5';

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { waitFor } from '../kit/wait-for.js';
 import type { DebianHost } from './debian-host.js';
+import { followAdvice } from './follow-advice.js';
 import { InstallSite, POSTGRES_PACKAGES } from './site.js';
 
 describe('a pgBackRest repository host beside three stock Debian hosts', function () {
@@ -34,11 +35,18 @@ describe('a pgBackRest repository host beside three stock Debian hosts', functio
     const master = await site.shownMaster();
     const time = await sql(master, 'select clock_timestamp() from pg_sleep(1)');
     await sql(master, 'delete from orders');
-    await master.run(`ts restore --delta --time '${time}' --yes`);
+    await site.host('10.0.0.5').run(`ts restore --delta --time '${time}' --yes > restored`);
     for (const host of site.hosts)
       await waitFor('the rows', async () => (await sql(host, 'select count(*) from orders')) === '100000');
     await site.settle();
   });
+
+  it('returns to the data before that restore, as advised', () =>
+    followAdvice(site, {
+      ask: 'cat restored',
+      advice: 'restore --delta --time',
+      outcome: "cd /; runuser -u postgres -- psql -qAt app -c 'select count(*) from orders' | grep -x 0",
+    }));
 });
 
 function expectNoWarning(status: string): string {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { issueCertificate } from '../../src/cli/commands/setup/authority.js';
 import type { DebianHost } from './debian-host.js';
+import { followAdvice, lacks } from './follow-advice.js';
 import { InstallSite } from './site.js';
 
 /** How the tests reach the servers of one engine. All texts are shell commands. */
@@ -62,6 +63,18 @@ export function testServerTls(engine: TlsEngine): void {
     await site.settle();
   }
 
+  async function agedCertificate(): Promise<string> {
+    const [cert = '', key = '', own = ''] = await Promise.all(
+      ['/etc/quorate/ca.pem', '/etc/quorate/ca.key', `${ISSUED}.key`].map((file) => first.run(`cat ${file}`)),
+    );
+    const subject = {
+      host: first.address,
+      aliases: [VIRTUAL, '10.0.0.101', 'localhost', '127.0.0.1', '::1'],
+      key: own,
+    };
+    return issueCertificate({ cert, key }, subject, Date.now() - 300 * DAY_MS);
+  }
+
   before(async function () {
     this.timeout(900_000);
     site = await InstallSite.open(engine.downloaded);
@@ -103,15 +116,7 @@ export function testServerTls(engine: TlsEngine): void {
   });
 
   it('report a renewal that fails, and renew a certificate that is due once the cause is gone', async () => {
-    const [cert = '', key = '', own = ''] = await Promise.all(
-      ['/etc/quorate/ca.pem', '/etc/quorate/ca.key', `${ISSUED}.key`].map((file) => first.run(`cat ${file}`)),
-    );
-    const subject = {
-      host: first.address,
-      aliases: [VIRTUAL, '10.0.0.101', 'localhost', '127.0.0.1', '::1'],
-      key: own,
-    };
-    const aged = await issueCertificate({ cert, key }, subject, Date.now() - 300 * DAY_MS);
+    const aged = await agedCertificate();
     await underWriter(async () => {
       await first.run(`echo '${aged}' > ${ISSUED}.pem; ${engine.reload}; mv ${ISSUED}.key kept.key`);
       expect((await first.attempt('systemctl start quorate-certificate')).code).to.equal(1);
@@ -121,6 +126,15 @@ export function testServerTls(engine: TlsEngine): void {
       await site.host('10.0.0.7').until(`ts status | tr -s ' \\n' ' ' | grep '${warning}'`);
       await first.run(`mv kept.key ${ISSUED}.key; systemctl start quorate-certificate`);
       await site.host('10.0.0.7').until(`ts status > status; ! grep certificate status`);
+    });
+  });
+
+  it('renew a certificate that is overdue, as advised', async () => {
+    await followAdvice(site, {
+      arrange: `echo '${await agedCertificate()}' > ${ISSUED}.pem; ${engine.reload}; systemctl reload quorated`,
+      ask: 'ts status',
+      advice: 'rotate certificate --force',
+      outcome: lacks('certificate'),
     });
   });
 

@@ -9,7 +9,7 @@ import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
 import { ask } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { readSources, type SourceFile } from '../../kit/source/source-tree.js';
-import { suggestedCommands } from '../../kit/suggested-commands.js';
+import { optionsOf, suggestedCommands } from '../../kit/suggested-commands.js';
 import { M, S } from '../../kit/worlds/lab.js';
 import { useMonitor } from './use-monitor.js';
 
@@ -137,6 +137,26 @@ describe('a command that a message suggests, in a cluster of several groups', ()
   });
 });
 
+describe('each command and option that a message suggests', () => {
+  it('is followed on stock hosts, by a situation of test/install/follow-advice.ts', () => {
+    const followed = readSources('test/install').flatMap(({ text }) =>
+      [...text.matchAll(/\badvice: '([^']+)'/g)].flatMap(([, advice = '']) => usesOf(advice.split(' '))),
+    );
+    const missing = readSources('src').flatMap((file) =>
+      suggestedCommands(stringsOf(file))
+        .flatMap(usesOf)
+        .flatMap((use) => (followed.includes(use) ? [] : `${file.path}: ts ${use}`)),
+    );
+    expect(missing).to.deep.equal([]);
+  });
+});
+
+/** The name of the command, alone and with each of its options. */
+function usesOf(words: readonly string[]): readonly string[] {
+  const name = COMMANDS.find((command) => `${words.join(' ')} `.startsWith(`${command.name} `))?.name ?? `${words[0]}`;
+  return [name, ...optionsOf(words).map((option) => `${name} ${option}`)];
+}
+
 /** The others concern hosts or the whole cluster, or have the group as their operand. */
 function concernsOneGroup({ kind, spread }: OperationRequest): boolean {
   return !['drain', 'undrain', 'release', 'rotate'].includes(kind) && spread !== true;
@@ -146,6 +166,7 @@ function concernsOneGroup({ kind, spread }: OperationRequest): boolean {
 function stringsOf({ text, comments }: SourceFile): string {
   return text
     .replace(/./g, (character, place: number) => (comments[place] === ' ' ? character : ' '))
+    .replace(/\$\{(?:ts|io\.programName \?\? 'ts')\}/g, 'ts')
     .replace(/--group \$\{[^}]*\}/g, '--group billing')
     .replace(/--accept-loss \$\{[^}]*\}/g, '--accept-loss 1')
     .replace(/\$\{[^}]*\}/g, '10.0.0.6')
