@@ -161,12 +161,13 @@ describe('the setup of a Redis server that has a past', () => {
     expect(await plan(server).catch((error: AppError) => error.hint)).to.include(`${at('more.conf')}:1`);
   });
 
-  it('copies an ACL file that gets the password, and warns of an append-only file that is not written', async () => {
+  it('refuses an append-only file until it is written, and copies an ACL file that gets the password', async () => {
     writeFileSync(at('users.acl'), '');
     const server = await freshRedis('protected-mode yes', `aclfile ${at('users.acl')}`);
     appendFileSync(fileOf(server), 'appendonly yes\n');
-    const { steps, checks } = await plan(server);
-    expect([steps.map(({ text }) => text), checks].join()).to.match(/copy \S+users\.acl to .*its append-only file/);
+    expect(await plan(server).catch(errorMessage)).to.match(/\.conf:\d+: .* does not write its append-only file/);
+    await ask(server, 'CONFIG', 'SET', 'appendonly', 'yes');
+    expect((await plan(server)).steps.map(({ text }) => text).join()).to.match(/copy \S+users\.acl to /);
   });
 
   it('refuses a server that a Sentinel supervises, on whichever port', async () => {

@@ -66,10 +66,8 @@ export async function planConfiguration(
   const directives = readDirectives(file, whole).filter(
     ({ name, args }) => args[0] !== managed && !Object.hasOwn(deferred, name),
   );
-  const checks = [
-    ...(await requireStart(server, [...directives, ...linesOfManaged(packaged, file)])),
-    ...persistenceChecks(server),
-  ];
+  requirePersistence(server);
+  const checks = await requireStart(server, [...directives, ...linesOfManaged(packaged, file)]);
   const ofAclFile = await aclFileSteps(server, changes);
   const write: Step = {
     text: isIncluded
@@ -107,13 +105,14 @@ function savesAclFile({ settings }: Pick<Inspected, 'settings'>, changes: readon
   return settings.get('aclfile') !== '' && changes[0]?.name === 'requirepass';
 }
 
-/** The rehearsal loads no data, so it cannot find this. */
-function persistenceChecks({ title, conf, info }: Inspected): readonly string[] {
+/** The rehearsal loads no data, so it cannot find this. Throws AppError E_SETUP. */
+function requirePersistence({ title, conf, info }: Inspected): void {
   const directive = lastNamed(conf.directives, 'appendonly');
-  if (directive?.args[0]?.toLowerCase() !== 'yes' || info.get('aof_enabled') !== '0') return [];
-  return [
-    `Check: ${placeOf(directive)}: ${title} does not write its append-only file now, but would load only that at its next start. Run CONFIG SET appendonly yes on it`,
-  ];
+  if (directive?.args[0]?.toLowerCase() !== 'yes' || info.get('aof_enabled') !== '0') return;
+  throw refusal(
+    `${placeOf(directive)}: ${title} does not write its append-only file now, but would load only that at its next start`,
+    'Run CONFIG SET appendonly yes on it, or remove that line. Then repeat the command.',
+  );
 }
 
 /** The server's user need not be able to read the package. */
