@@ -23,10 +23,10 @@ const SLOTS = `${PSQL} -c 'select slot_name from pg_replication_slots order by 1
 const [RESTORE = 'false'] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
 const READ_KEY = `etcdctl get ${KEY} -w fields`;
 const HAS_PERMANENT_KEY = `${READ_KEY} | tr -d '\\n' | grep '"Value" : "ts01""Lease" : 0'`;
-/** Kills the command when the monitor runs beside Patroni. */
+/** Kills the command when the monitor has started beside Patroni. */
 const KILLED_SETUP = `apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes & command=$!
-  until systemctl is-active --quiet quorated; do kill -0 $command; sleep 0.05; done; kill -KILL $command
-  until curl -fso /dev/null 10.0.0.5:8379/primary; do sleep 0.5; done; sync`;
+  until systemctl is-active --quiet quorated; do kill -0 $command; sleep 0.05; done; kill -KILL $command`;
+const IN_CHARGE = 'curl -fso /dev/null 10.0.0.5:8379/primary';
 const DIAGNOSIS = `set +e; ts show server; journalctl -u 'quorate*' -u 'patroni*' -u 'vip*' -o short-precise -n 70 | cut -c8-330
   tail -n 15 /var/log/postgresql/*.log`;
 
@@ -193,6 +193,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   it('get a permanent leader key when Patroni stops after the command was killed', async () => {
     await leader.run(KILLED_SETUP);
+    await leader.until(IN_CHARGE);
     await leader.until(
       `etcdctl lease timetolive $(printf %x $(${READ_KEY} | sed -n 's/"Lease" : //p')) | grep -F 'TTL(86400s)'`,
     );
@@ -200,20 +201,20 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await rollBackFirstHost();
   });
 
-  it('get a permanent leader key, if the command was killed and the key expired while its host had no power', async () => {
-    await leader.run(KILLED_SETUP);
-    await leader.powerOff();
-    await site.host('10.0.0.6').until(`etcdctl del ${KEY} | grep -x 1`);
-    await leader.powerOn();
+  it('get their primary back with a permanent leader key, if its host loses power when the monitor has started', async () => {
+    // The power fails before the agent has seen the server.
+    await leader.run(`systemctl mask --runtime quorate-postgres; ${KILLED_SETUP}`);
+    await leader.cutPower();
     await write();
     await leader.run(HAS_PERMANENT_KEY);
     await leader.run(`ts setup --from ${FILE} --yes; ! systemctl cat quorate-postgres patroni | grep leader-key`);
     await rollBackFirstHost();
   });
 
-  it('keep one primary, if Patroni has failed over by the time that host returns', async () => {
+  it('keep one primary, if the key has expired and Patroni has failed over by the time that host returns', async () => {
     const other = site.host('10.0.0.6');
     await leader.run(KILLED_SETUP);
+    await leader.until(IN_CHARGE);
     await leader.powerOff();
     await other.until(`etcdctl del ${KEY} | grep -x 1`);
     await other.until(`for member in ts02 ts03; do ${CTL} list | grep Leader || ${CTL} failover --force --candidate $member || true; done
@@ -222,6 +223,10 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     const promoted = await primaries();
     await leader.powerOn();
     await leader.until(`journalctl -b -u quorate-postgres | grep "Patroni's leader is ts0[23]"`);
+    const withoutKey = `kill -STOP $(systemctl show --value -p MainPID patroni); etcdctl del ${KEY}`;
+    await site.host(promoted[0] ?? '').run(withoutKey);
+    await leader.until(`journalctl -b -u quorate-postgres | grep 'key is gone'`);
+    await site.host(promoted[0] ?? '').run('kill -CONT $(systemctl show --value -p MainPID patroni)');
     expect(await primaries()).to.deep.equal(promoted);
     await leader.run(`apt-get purge -y quorate; systemctl enable --now patroni; ${RESTORE}; ${CTL} resume`);
     await leader.until(`${CTL} reinit --force --wait 15-main ts01 | grep Success`);
@@ -383,6 +388,18 @@ describe('three stock Debian hosts with two synchronous standbys and vip-manager
     await host.until(`${TEMPLATE_CTL} restart --force 15-main ts03 | grep Success`);
     await resume(host, 'My wal position exceeds maximum replication lag');
     expect(await primaries()).to.deep.equal(['10.0.0.5']);
+  });
+
+  it('are told how to end a delay that Patroni has configured', async () => {
+    const host = site.host('10.0.0.7');
+    const delay = `${PSQL} -c 'show recovery_min_apply_delay'`;
+    await host.run(`sed -i '/^postgresql:/a\\  recovery_conf: { recovery_min_apply_delay: 1h }' ${TEMPLATE_FILE}
+      systemctl reload patroni@15-main`);
+    await host.until(`${delay} | grep -x 1h`);
+    const { output } = await host.attempt(asTyped('ts join 10.0.0.5', [invitation]));
+    expect(output).to.include("remove it from recovery_conf in Patroni's file, reload Patroni");
+    await host.run(`sed -i /recovery_min_apply_delay/d ${TEMPLATE_FILE}; systemctl reload patroni@15-main`);
+    await host.until(`${delay} | grep -x 0`);
   });
 
   it('complete the move after that, with the tags', async () => {

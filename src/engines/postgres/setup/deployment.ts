@@ -156,10 +156,22 @@ export async function requireNoSyncNames({ title }: Local, session: Session, { s
 }
 
 /** A new upstream would take effect only after the delay, and until then the standby would receive nothing. */
-export async function requireNoDelay({ title }: Local, session: Session, { settings }: Survey): Promise<void> {
+export async function requireNoDelay(
+  { title, isLeavingPatroni }: Local,
+  session: Session,
+  { settings }: Survey,
+): Promise<void> {
   if (settings.recovery_min_apply_delay === '0') return;
+  // Patroni would overwrite an edit of the server's files.
+  const [ending, leaving] =
+    isLeavingPatroni === true
+      ? [
+          "remove it from recovery_conf in Patroni's file, reload Patroni",
+          'stop and disable the paused Patroni of this host',
+        ]
+      : ['set recovery_min_apply_delay to 0, reload the server', 'leave this server outside the group'];
   throw refusal(
     `${await placeOf(session, 'recovery_min_apply_delay')}: ${title} is a delayed standby, which cannot be a server of a group`,
-    'To end the delay, set recovery_min_apply_delay to 0, reload the server, and repeat the command. To keep the delay, leave this server outside the group, and list all hosts in its primary_conninfo with target_session_attrs=read-write. This host can still join with --arbiter.',
+    `To end the delay, ${ending}, and repeat the command. To keep the delay, ${leaving}, and list all hosts in the server's primary_conninfo with target_session_attrs=read-write. This host can still join with --arbiter.`,
   );
 }

@@ -61,7 +61,13 @@ export function planPrimary(local: Local, request: MasterRequest): Promise<Omit<
     const { groupKeys, checks } = await convertSyncNames(session, survey);
     const isRestarted = survey.receivers.length === 0 || !isListening;
     const tls = await planTls(local, session, request.issued);
-    const extra = [...(request.hasVirtualAddress && !isListening ? wildcardSteps(local) : []), ...tls.steps];
+    // After a power cut, nothing but the agent would start a server that Patroni has had.
+    const invitation = local.isLeavingPatroni === true ? invitationSteps(local) : [];
+    const extra = [
+      ...invitation,
+      ...(request.hasVirtualAddress && !isListening ? wildcardSteps(local) : []),
+      ...tls.steps,
+    ];
     const plan = await planTakeover(local, session, { request, survey, isRestarted, extra });
     const role = `create the role quorate in ${local.title}, and admit it in ${survey.settings.hba_file}`;
     return {
@@ -90,7 +96,7 @@ export function planStandby(local: Local, request: ReplicaRequest): Promise<Prep
   });
 }
 
-/** Lets the agent adopt a standby before the master admits this host. */
+/** Lets the agent adopt a database for which no other server vouches yet, also while it is stopped. */
 export function invitationSteps(local: Local): readonly Step[] {
   return stepsAs(local.owner, () => writeSteps({ path: invitedIdFile(local), text: systemIdOf(local), mode: 0o600 }));
 }

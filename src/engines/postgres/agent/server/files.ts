@@ -34,7 +34,7 @@ export function asFoundMarker({ workDir }: Site): string {
   return join(workDir, 'as-found');
 }
 
-/** The group's system identifier, which `ts join` has from the invitation. It is removed at the adoption. */
+/** The group's system identifier, as `ts join` or `ts setup` has checked it. It is removed at the adoption. */
 export function invitedIdFile({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'invited-system-id');
 }
