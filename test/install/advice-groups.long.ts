@@ -158,6 +158,7 @@ const AFTER_ONE_LOSS: Readonly<Record<string, Situation>> = {
 
 const AFTER_TWO_LOSSES: Readonly<Record<string, Situation>> = {
   'a master without a lease': {
+    arrange: "until ts show server | grep 'no lease'; do sleep 1; done",
     ask: quoted('src/texts/status-text.ts', 'check the network'),
     advice: 'show lease',
     exitCode: 2,

@@ -7,13 +7,13 @@ const SHOP = 'redis-cli -e --no-auth-warning --user shop --pass shop-password';
 const isMaster = (n: number): string => `ts show server | grep -E '^10.0.0.${n} +master '`;
 const TO_FIRST = 'ts switchover 10.0.0.5';
 const ADMIN = `redis-cli --no-auth-warning -a ${REDIS_PASSWORD}`;
-/** More than the backlog holds, so that all the data of the replica has to be saved. */
+/** A write on a replica, which is as large as the key shop:large. */
 const DIVERGE = `${ADMIN} <<END
 multi
 replicaof no one
 config set min-replicas-to-write 0
 exec
-eval "redis.call('set', 'stray', string.rep('x', 3e6))" 0
+eval "redis.call('set', 'stray', redis.call('get', 'shop:large') or 1)" 0
 END`;
 const IN_AN_HOUR = "--at $(date -u -d '+1 hour' +%FT%TZ)";
 
@@ -256,20 +256,17 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: 'lost list',
     outcome: said('10.0.0.6'),
   },
+  'saved writes that take up the room': {
+    ask: quoted('src/host/lost-and-found/lost-store.ts', 'remove entries with'),
+    advice: 'lost drop',
+    values: { ID: "$(ts lost list | grep -oE '^[^ ]+-10.0.0.6-6379' | tee dropped | head -1)" },
+    outcome: '! ts lost list | grep -F $(head -1 dropped)',
+  },
   'diverged writes for which there is no room': {
     on: 6,
-    arrange: `sed -i '/^monitor:/a\\  lost_and_found: { max_bytes: 25MB }' /etc/quorate/quorate.yaml; systemctl restart quorated
-      head -c 10000000 /dev/urandom | ${SHOP} -h 10.0.0.5 -x SET shop:large; until ts show server; do sleep 1; done
-      ${DIVERGE}
-      until ts lost list | grep ' 1[0-9.]* MB ' && ts show server; do sleep 1; done; ${DIVERGE}`,
-    ask: 'ts show server',
-    advice: 'lost drop',
-    values: { ID: "$(ts lost list | grep ' 1[0-9.]* MB ' | grep -oE '[0-9]{8}T[^ ]+')" },
-    outcome: 'ts show server',
-  },
-  'diverged writes that are not needed': {
-    on: 6,
-    arrange: DIVERGE,
+    arrange: `sed -i '/^monitor:/a\\  lost_and_found: { max_bytes: 1MB }' /etc/quorate/quorate.yaml; systemctl restart quorated
+      head -c 10000000 /dev/urandom | ${SHOP} -h 10.0.0.5 -x SET shop:large
+      until ${SHOP} STRLEN shop:large | grep 10000000 && ts show server; do sleep 0.2; done; ${DIVERGE}`,
     ask: 'ts show server',
     advice: 'lost discard --yes',
     outcome: `ts show server && ${SHOP} -h 10.0.0.5 DEL shop:large`,

@@ -5,7 +5,8 @@ set -e
 cd "$1"
 # All hosts share /mnt, as they would a network file system.
 mkdir -p over work root cgroup volume ../mnt
-mount -t overlay overlay -o "lowerdir=$2,upperdir=over,workdir=work" root
+# Without redirect_dir, a directory of the base cannot be renamed, as it can on a disk.
+mount -t overlay overlay -o "lowerdir=$2,upperdir=over,workdir=work,redirect_dir=on" root
 # Each host needs its own control group. Otherwise systemd takes the processes of another host for those of its units.
 own=$(sed -n 's/^0:://p' /proc/self/cgroup)
 own_v1=$(sed -n 's/^[0-9]*:name=systemd://p' /proc/self/cgroup)

@@ -44,10 +44,8 @@ export function quoted(path: string, text: string, value = ''): string {
   const lines = readText(path)
     .split('\n')
     .filter((line) => line.includes(text));
-  return `cat <<END\n${lines
-    .join('\n')
-    .replaceAll(/[`']/g, '.')
-    .replaceAll(/\$\{[^}]*\}/g, () => value)}\nEND`;
+  const message = lines.join('\n').replaceAll(/[`']/g, '.');
+  return `cat <<END\n${message.replaceAll(/\$\{[^}]*\}/g, () => value)}\nEND`;
 }
 
 /** Declares a test for each situation, by its title. */

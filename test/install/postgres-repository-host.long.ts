@@ -43,7 +43,7 @@ describe('a pgBackRest repository host beside three stock Debian hosts', functio
 
   it('returns to the data before that restore, as advised', () =>
     followAdvice(site, {
-      ask: 'cat restored',
+      ask: "grep 'To return' restored",
       advice: 'restore --delta --time',
       outcome: "cd /; runuser -u postgres -- psql -qAt app -c 'select count(*) from orders' | grep -x 0",
     }));
