@@ -258,7 +258,9 @@ export class Reconciler {
   }
 
   async #reconcileSync(facts: Facts, change: Following['change']): Promise<void> {
-    const { site, log, sessions, writes } = this.#options;
+    const { site, log, sessions, writes, watchdog } = this.#options;
+    // The watchdog may not have seen a standby that has just changed its name, which would count as silent.
+    watchdog.standbys.note(facts, site.timers.nowMs());
     const awaited = [...syncCandidates(this.#options), ...inheritedNames(this.#options, facts)];
     const isLongAlone = this.#isLongWithout(awaited, site.settings.acknowledgements);
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
