@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { NEXT_LEVEL } from '../kit/next-release.js';
+import { tokenIn } from '../kit/process/programs.js';
 import { waitFor } from '../kit/wait-for.js';
 import { nextPackage } from './built-package.js';
 import type { DebianHost } from './debian-host.js';
@@ -126,9 +127,9 @@ for (const engine of ENGINES) {
 
     it('refuse a new host that has the old package @long', async () => {
       const host = site.host('10.0.0.7');
-      const join = /ts (join .*)/.exec(await site.host('10.0.0.5').run('ts invite'))?.[1];
+      const token = tokenIn(await site.host('10.0.0.5').run('ts invite'));
       const { output } = await host.attempt(`dpkg --extract quorate_0.1.0_amd64.deb old
-        old/usr/lib/quorate/bin/ts ${join} --yes --config new/quorate.yaml --data-dir new`);
+        QUORATE_TOKEN=${token} old/usr/lib/quorate/bin/ts join 10.0.0.5 --yes --config new/quorate.yaml --data-dir new`);
       expect(output).to.include(`the cluster is at feature level ${NEXT_LEVEL}`);
       await host.run('test ! -e new');
     });
