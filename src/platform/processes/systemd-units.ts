@@ -1,7 +1,9 @@
-// Asks systemd about the units of other programs.
+// Asks systemd about the units of other programs, and plans drop-ins for units.
 
 import { spawnSync } from 'node:child_process';
+import { dirname } from 'node:path';
 import { readOrEmpty } from '../files/optional-file.js';
+import { directorySteps, writeSteps, type Step } from '../files/steps.js';
 
 export interface Unit {
   readonly name: string;
@@ -48,6 +50,16 @@ export function lineIn(
 /** Quotes a path or an argument for a unit file. */
 export function unitWord(text: string): string {
   return JSON.stringify(text).replaceAll('%', '%%');
+}
+
+export function dropInPath(unit: string, name: string): string {
+  return `/etc/systemd/system/${unit}.d/${name}`;
+}
+
+/** None if the drop-in has this text. The steps do not reload the units. */
+export function dropInSteps(unit: string, name: string, text: string): readonly Step[] {
+  const path = dropInPath(unit, name);
+  return [...directorySteps(dirname(path), 0o755), ...writeSteps({ path, text, mode: 0o644 })];
 }
 
 function parseUnit(text: string): Unit {

@@ -2,12 +2,12 @@
 // alone would not do: anyone can resume the cluster, and the standbys would then elect a second primary.
 
 import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { directorySteps, remove, writeSteps, type Step } from '../../../platform/files/steps.js';
-import { unitsNamed, unitWord, type Unit } from '../../../platform/processes/systemd-units.js';
+import { remove, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { dropInPath, dropInSteps, unitsNamed, unitWord, type Unit } from '../../../platform/processes/systemd-units.js';
 import { pollUntil, systemTimers } from '../../../platform/timers.js';
 import type { Predecessor } from '../../contract/setup.js';
+import { patroniMarker } from '../agent/server/files.js';
 import { SLOT_PREFIX } from '../host/site.js';
 import { AGENT_UNIT } from './agent-access.js';
 import { runProgram } from './installations.js';
@@ -100,33 +100,35 @@ AssertPathExists=!/etc/systemd/system/multi-user.target.wants/quorated.service
  * systemd forget the `KillMode` that spares PostgreSQL.
  */
 export function guardSteps({ name }: Unit): readonly Step[] {
-  return dropInSteps(dropInOf(name, GUARD_NAME), GUARD);
+  return dropInSteps(name, GUARD_NAME, GUARD);
 }
 
-/** Must match bin/quorate-leader-key. A purge of the package removes these files too. */
+/** A purge of the package removes these files too. */
 const KEEPER_NAME = '50-setup-leader-key.conf';
 
 /**
  * For the leader. If the command is killed, its Patroni may stop later, or not return from a reboot, and the key would
- * expire. So systemd makes the key permanent when Patroni stops, and before the agent can start the server.
+ * expire. So systemd makes the key permanent when Patroni stops.
+ *
+ * Until a standby has joined, this host needs no other's vote, and only the key shows whether Patroni's other members
+ * have a new primary. So systemd also checks the key, and makes it permanent, before the agent can start the server.
  */
 export async function keeperSteps(member: Member): Promise<readonly Step[]> {
+  const { local, unit } = member;
+  const marker = patroniMarker(local);
   const command = (await leaderKeyCommand(member, 'keep')).map(unitWord).join(' ');
-  const stepsFor = (unit: string, setting: string) =>
-    dropInSteps(
-      dropInOf(unit, KEEPER_NAME),
-      `# Exists until ts setup has finished.\n[Service]\n${setting}/usr/bin/env ${command}\n`,
-    );
-  return [...stepsFor(member.unit.name, 'ExecStopPost=-+'), ...stepsFor(AGENT_UNIT, 'ExecStartPre=+')];
-}
-
-function dropInOf(unit: string, name: string): string {
-  return `/etc/systemd/system/${unit}.d/${name}`;
-}
-
-/** No step reloads the units, because enabling the monitor does. */
-function dropInSteps(path: string, text: string): readonly Step[] {
-  return [...directorySteps(dirname(path), 0o755), ...writeSteps({ path, text, mode: 0o644 })];
+  const ofPatroni = `# Exists until ts setup has finished.\n[Service]\nExecStopPost=-+/usr/bin/env ${command}\n`;
+  const steps = dropInSteps(unit.name, KEEPER_NAME, ofPatroni);
+  if ((await listMembers(member)).length === 1) return steps;
+  const ofAgent = `# Has no effect once the agent has removed ${marker}.
+[Service]
+ExecStartPre=+/bin/sh -c 'test ! -e "$$0" || exec "$$@"' ${unitWord(marker)} ${command}
+`;
+  return [
+    ...steps,
+    ...stepsAs(local.owner, () => writeSteps({ path: marker, text: '', mode: 0o600 })),
+    ...dropInSteps(AGENT_UNIT, KEEPER_NAME, ofAgent),
+  ];
 }
 
 export function vipManagers(): readonly Unit[] {
@@ -139,10 +141,10 @@ export function retirementOf(member: Member): Predecessor['retirement'] {
     // Unless it is paused, Patroni stops PostgreSQL when it exits.
     await pause(member);
     await runProgram(['systemctl', 'stop', name]);
-    const keepers = [name, AGENT_UNIT].map((unit) => dropInOf(unit, KEEPER_NAME));
+    const keeper = dropInPath(name, KEEPER_NAME);
     // systemd does not report whether its attempt has failed.
-    if (keepers.every((path) => existsSync(path))) await runProgram(await leaderKeyCommand(member, 'keep'));
-    for (const path of keepers.toReversed()) await remove(path);
+    if (existsSync(keeper)) await runProgram(await leaderKeyCommand(member, 'keep'));
+    await remove(keeper);
     if (ownsAllSlots(readDynamic(member))) await withSession(member.local, (session) => session.query(DROP_COPIES));
     await runProgram(['systemctl', 'disable', name]);
   };

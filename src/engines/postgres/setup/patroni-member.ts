@@ -11,6 +11,7 @@ import { parseJson } from '../../../platform/json.js';
 import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
 import { asUser } from '../../../platform/users.js';
 import { refusal } from '../../contract/setup.js';
+import { patroniMarker } from '../agent/server/files.js';
 import { asOwner, runProgram } from './installations.js';
 import type { Local } from './local.js';
 import { isPatroniFile, readPatroniFile, type PatroniFile } from './patroni-file.js';
@@ -82,5 +83,5 @@ export async function leaderKeyCommand(member: Member, action: 'read' | 'keep'):
   const script = await runProgram(['sh', '-c', 'head -c 200 "$(command -v "$0")"', patronictlOf(member)]);
   const interpreter = /^#! *(.*python.*)/.exec(script)?.[1]?.trim().split(/ +/) ?? ['python3'];
   const program = fileURLToPath(packageFile('bin/quorate-leader-key'));
-  return asOwner([...interpreter, program, member.file.path, action], member.local.owner);
+  return asOwner([...interpreter, program, member.file.path, action, patroniMarker(member.local)], member.local.owner);
 }

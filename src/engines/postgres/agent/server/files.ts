@@ -39,6 +39,11 @@ export function invitedIdFile({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'invited-system-id');
 }
 
+/** Exists from the takeover of Patroni's leader until another server of the group replicates. See setup/patroni-hold.ts. */
+export function patroniMarker({ workDir }: Pick<Site, 'workDir'>): string {
+  return join(workDir, 'check-leader-key');
+}
+
 /** The slot that an adopted standby used before Quorate's, until it is dropped. */
 export function formerSlotFile({ workDir }: Site): string {
   return join(workDir, 'former-slot');
