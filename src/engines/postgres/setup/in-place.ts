@@ -61,13 +61,7 @@ export function planPrimary(local: Local, request: MasterRequest): Promise<Omit<
     const { groupKeys, checks } = await convertSyncNames(session, survey);
     const isRestarted = survey.receivers.length === 0 || !isListening;
     const tls = await planTls(local, session, request.issued);
-    // After a power cut, nothing but the agent would start a server that Patroni has had.
-    const invitation = local.isLeavingPatroni === true ? invitationSteps(local) : [];
-    const extra = [
-      ...invitation,
-      ...(request.hasVirtualAddress && !isListening ? wildcardSteps(local) : []),
-      ...tls.steps,
-    ];
+    const extra = [...(request.hasVirtualAddress && !isListening ? wildcardSteps(local) : []), ...tls.steps];
     const plan = await planTakeover(local, session, { request, survey, isRestarted, extra });
     const role = `create the role quorate in ${local.title}, and admit it in ${survey.settings.hba_file}`;
     return {
@@ -89,7 +83,7 @@ export function planStandby(local: Local, request: ReplicaRequest): Promise<Prep
     if ((postgres?.acknowledgements ?? 0) === 0) await requireNoSyncNames(local, session, survey);
     const isRestarted = !listensOnRequiredAddresses(listenerOf(local, request), survey.settings.listen_addresses);
     if (request.issued !== undefined) await requireNoOwnTls(local, session, request.issued);
-    const extra = [...invitationSteps(local), ...(await planTls(local, session, request.issued)).steps];
+    const { steps: extra } = await planTls(local, session, request.issued);
     const plan = await planTakeover(local, session, { request, survey, isRestarted, extra });
     const link = `keep the data of ${local.title}, move it to Quorate's role and slot, and drop its former slot`;
     return { ...plan, later: [link, ...plan.later] };
@@ -135,6 +129,7 @@ async function planTakeover(local: Local, session: Session, { request, survey, i
       ...(await accessSteps(local, found)),
       ...workDirSteps(local),
       ...stepsAs(owner, () => [hbaFile, join(dataDir, 'postgresql.auto.conf')].flatMap((file) => copySteps(file))),
+      ...invitationSteps(local),
       ...extra,
       await handOverStep(local, session, found),
     ],
