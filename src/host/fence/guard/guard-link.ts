@@ -20,6 +20,8 @@ export interface GuardLinkOptions {
 }
 
 const REQUEST_MS = 2000;
+/** systemd starts the guard for the first connection, which takes seconds on a busy host. No lease waits for this. */
+const FORGET_MS = 8000;
 const CONNECT_EVERY_MS = 15;
 /** A guard that cannot start is not tried more often. */
 const START_EVERY_MS = 1000;
@@ -57,7 +59,7 @@ export class GuardLink {
     this.#known.delete(server);
     const found = await open(this.#options.socket);
     if (typeof found === 'string') return null;
-    const failure = await this.#ask(this.#adopt(found), server, null);
+    const failure = await this.#ask(this.#adopt(found), server, null, FORGET_MS);
     found.destroy();
     return failure;
   }
@@ -73,14 +75,14 @@ export class GuardLink {
     return failure;
   }
 
-  #ask(socket: Socket, server: string, order: GuardRequest['order']): Promise<string | null> {
+  #ask(socket: Socket, server: string, order: GuardRequest['order'], timeoutMs = REQUEST_MS): Promise<string | null> {
     if (!socket.writable) return Promise.resolve(EXITED);
     // A guard that hangs must not fill the monitor's memory.
     if (socket.writableLength > MAX_WAITING_BYTES) return Promise.resolve(SILENT);
     const id = ++this.#lastId;
     const work = new Promise<string | null>((resolve) => void this.#waiting.set(id, resolve));
     socket.write(`${JSON.stringify({ id, server, order } satisfies GuardRequest)}\n`);
-    return within({ timers: this.#options.timers, timeoutMs: REQUEST_MS, work, onTimeout: () => SILENT }).finally(
+    return within({ timers: this.#options.timers, timeoutMs, work, onTimeout: () => SILENT }).finally(
       () => void this.#waiting.delete(id),
     );
   }
