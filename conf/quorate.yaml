@@ -26,7 +26,7 @@ monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
 
   # File containing the shared secret, at least 16 characters. To create one:
-  # (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret)
+  # (umask 027; head -c 32 /dev/urandom | base64 > /etc/quorate/secret; chgrp quorate /etc/quorate/secret)
   secret_file: /etc/quorate/secret
   # Written by ts setup --from, and removed once all Sentinels are replaced.
   #takeover_from: /etc/redis/sentinel.conf

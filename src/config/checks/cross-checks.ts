@@ -139,7 +139,7 @@ function missingSecret(data: unknown): Issue[] {
 }
 
 const HOW_TO_MAKE_A_SECRET =
-  'run (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, ' +
+  'run (umask 027; head -c 32 /dev/urandom | base64 > /etc/quorate/secret; chgrp quorate /etc/quorate/secret) on one host, copy that file to the others, ' +
   'and set secret_file on every host';
 
 function groupIssues(data: unknown, group: Path, voters: number, hosts: readonly string[]): Issue[] {

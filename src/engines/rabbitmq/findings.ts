@@ -97,11 +97,11 @@ export function removalProblem({ nodes, queues }: ClusterView, leaving: string):
     return members.includes(leaving) && copies.length < majorityOf(members.length - 1);
   });
   if (lost.length > 0)
-    return `these queues would stop or lose messages: ${listOf(lost.map(queueName))}. Replicate or delete them first, or give them up with rabbitmqctl forget_cluster_node ${leaving}`;
+    return `these queues would stop or lose messages: ${listOf(lost.map(queueName))}. Replicate or delete them first, or give them up: run rabbitmqctl stop_app on that node, and rabbitmqctl forget_cluster_node ${leaving} on another`;
   const streams = queues.filter(({ type, members }) => type === 'stream' && members.includes(leaving));
   return streams.length === 0
     ? null
-    : `these streams have a replica on ${leaving}: ${listOf(streams.map(queueName))}. Run rabbitmq-streams delete_replica first`;
+    : `these streams have a replica on ${leaving}: ${listOf(streams.map(queueName))}. For each, first run: rabbitmq-streams delete_replica --vhost VHOST NAME ${leaving}`;
 }
 
 /** Counts the replicated queues that the node leads. */
@@ -175,7 +175,11 @@ function queueProblems(queues: readonly Copies[]): readonly string[] {
       'stop if one more node fails',
       'Start their missing nodes, add replicas, or exclude them from rabbitmq.queues',
     ],
-    [({ hasLateMirror }) => hasLateMirror, 'have mirrors that are not synchronised', 'Run rabbitmqctl sync_queue'],
+    [
+      ({ hasLateMirror }) => hasLateMirror,
+      'have mirrors that are not synchronised',
+      'For each, run: rabbitmqctl sync_queue --vhost VHOST NAME',
+    ],
   ];
   return problems.flatMap(([matches, what, advice]) => {
     const names = queues.filter(matches).map(({ name }) => name);

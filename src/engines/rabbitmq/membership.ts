@@ -55,8 +55,8 @@ class Plan {
     // The new node counts before it runs, so the others could find themselves in a minority.
     const stopped = view.nodes.find(({ running }) => !running);
     if (stopped !== undefined) throw new Error(`${stopped.name} is not running: start or remove it first`);
-    const name = await this.#emptyLocalNode();
     const seed = nodeArgument(view.overview.node);
+    const name = await this.#emptyLocalNode(seed);
     const join = async (): Promise<void> => {
       await this.#run('rabbitmqctl', name, 'stop_app');
       try {
@@ -99,13 +99,17 @@ class Plan {
   }
 
   /** Joining erases a node. It lacks the monitor's user until then, so only the tools on its host can inspect it. */
-  async #emptyLocalNode(): Promise<string> {
+  async #emptyLocalNode(seed: string): Promise<string> {
     const host = hostOf(this.#server);
     if (host !== this.#cluster.address)
-      throw new Error(`only a monitor on ${host} can join its node: add that host, or run rabbitmqctl join_cluster`);
+      throw new Error(
+        `only a monitor on ${host} can join its node: add that host, or erase and join the node there: rabbitmqctl stop_app; rabbitmqctl join_cluster ${seed}; rabbitmqctl start_app`,
+      );
     const { name, size, queues } = await this.#inspect('');
     if (queues === 'stopped')
-      throw new Error(`${name} is stopped: run rabbitmqctl start_app there, after force_reset if it was removed`);
+      throw new Error(
+        `${name} is stopped: run rabbitmqctl start_app there. If it was removed, first run rabbitmqctl force_reset`,
+      );
     if (size !== '1') throw new Error(`${name} belongs to another cluster: remove it from that one first`);
     if (queues !== '0') throw new Error(`${name} has queues, which joining would erase: move or delete them first`);
     return name;

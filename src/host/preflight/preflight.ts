@@ -103,7 +103,7 @@ function perlFindings(host: HostView, { path }: LocalGroup): readonly Finding[] 
   if (why === null) return [];
   const problem = `needs ${PERL}, which ${why}`;
   const at = [...path, 'virtual_addresses', 0, 'address'];
-  return [{ path: at, problem, hint: 'apt-get install perl-base', isBlocking: true }];
+  return [{ path: at, problem, hint: 'apt-get install --reinstall perl-base', isBlocking: true }];
 }
 
 function keepalivedFindings(host: HostView, { group, path }: LocalGroup): readonly Finding[] {

@@ -114,7 +114,7 @@ describe('a primary with two synchronous standbys, as repmgr leaves them', funct
       'exec -a /usr/bin/repmgrd sleep 600',
     ]);
     await waitFor('the refusal', async () =>
-      /supervised by repmgrd \(process .*disable --now repmgrd/.test(await refusalOf(1)),
+      /supervised by repmgrd \(process .*systemctl stop repmgrd/.test(await refusalOf(1)),
     );
     await daemon.stop(1000);
     expect(await refusalOf(1)).to.equal('accepted');

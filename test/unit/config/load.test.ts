@@ -227,7 +227,7 @@ describe('loadConfig', () => {
     [
       'a peer on another host without a secret, with the command that creates one',
       monitorWith('peers: [127.0.0.6, 10.0.0.6]'),
-      '2:3  monitor.secret_file: is required when peers are on other hosts; run (umask 077; head -c 32 /dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, and set secret_file on every host',
+      '2:3  monitor.secret_file: is required when peers are on other hosts; run (umask 027; head -c 32 /dev/urandom | base64 > /etc/quorate/secret; chgrp quorate /etc/quorate/secret) on one host, copy that file to the others, and set secret_file on every host',
     ],
     [
       'a host name among IP addresses',

@@ -15,7 +15,7 @@ import { Inviter } from './inviter.js';
 import type { Run } from './member.js';
 import { requireFree, requireOwn } from './network.js';
 import { lookAt, sightingText, type Sighting } from './other-hosts.js';
-import type { Token } from './token.js';
+import { NEW_TOKEN_HINT, type Token } from './token.js';
 
 export interface ListOptions {
   readonly address: string | undefined;
@@ -46,7 +46,7 @@ export async function readList(
   if (options.hosts !== undefined) throw new AppError('E_USAGE', '--hosts cannot be used with a list of hosts');
   if (token === null) {
     throw new AppError('E_USAGE', 'a list of hosts needs --token-file, with the same token on every host', {
-      hint: 'Generate one with: (umask 077; openssl rand -hex 16 > token)',
+      hint: NEW_TOKEN_HINT,
     });
   }
   const known = host.own?.config.address ?? (options.address && (await requireOwn(options.address)));

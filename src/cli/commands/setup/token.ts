@@ -60,6 +60,9 @@ export function createToken(): Token {
   return tokenOf(randomBytes(16).toString('hex'));
 }
 
+/** A minimal Debian has no `openssl`. */
+export const NEW_TOKEN_HINT = 'Generate one with: (umask 077; tr -dc a-f0-9 < /dev/urandom | head -c 32 > token)';
+
 const TOKEN = /^[\dA-Za-z]{32,}$/;
 
 /** @throws AppError E_CONFIG_FILE or E_USAGE */
@@ -67,7 +70,7 @@ export function readChosenToken(file: string): Token {
   const text = readValueFile(file);
   if (TOKEN.test(text)) return tokenOf(text);
   throw new AppError('E_USAGE', `the token in ${file} must consist of at least 32 random letters and digits`, {
-    hint: 'Generate one with: openssl rand -hex 16',
+    hint: NEW_TOKEN_HINT,
   });
 }
 

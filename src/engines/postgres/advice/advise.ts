@@ -12,7 +12,7 @@ import type { Advice, GroupNote } from '../../contract/engine.js';
 import { isAdopted } from '../agent/rejoin/copy-data.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using, systemIdsOf } from '../host/connect.js';
-import { isWritableBy, ownerOf, type Owner } from '../host/owner.js';
+import { isSystemDirectory, isWritableBy, moveAdvice, ownerOf, type Owner } from '../host/owner.js';
 import { programOf, siteOf, slotOf, type Site } from '../host/site.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { risksOf } from './risks.js';
@@ -84,7 +84,9 @@ function ofFiles(site: Site, user: Owner): readonly Advice[] {
       : [
           {
             problem: `cannot create its work directory next to ${dataDir}`,
-            hint: `chown ${owner} ${dirname(dataDir)}`,
+            hint: isSystemDirectory(dirname(dataDir))
+              ? moveAdvice(dataDir, owner)
+              : `chown ${owner} ${dirname(dataDir)}`,
           },
         ]),
     ...(isMounted

@@ -27,3 +27,13 @@ export function ownerOf(settings: PostgresSettings): Owner {
 export function isWritableBy({ uid, gid, mode }: Stats, owner: Owner): boolean {
   return uid === owner.uid || (gid === owner.gid && (mode & 0o020) !== 0);
 }
+
+/** Other programs trust every name in these directories, so the server's user must not get to write there. */
+export function isSystemDirectory(path: string): boolean {
+  return /^\/(?:|boot|etc|home|opt|root|run|usr|usr\/(?:local|lib|share)|var|var\/lib)$/.test(path);
+}
+
+/** For a data directory beside which the agent must not create its work directory. */
+export function moveAdvice(dataDir: string, user: string): string {
+  return `Stop the server, move the data into a subdirectory of a directory that belongs to ${user}, such as ${dataDir}/data, and start it there.`;
+}

@@ -2,19 +2,17 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { chmod, chown } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { AppError } from '../../../platform/errors.js';
-import { directorySteps, writeSteps, type Step } from '../../../platform/files/steps.js';
-import { unitWord } from '../../../platform/processes/systemd-units.js';
+import type { Step } from '../../../platform/files/steps.js';
+import { dropInSteps, unitWord } from '../../../platform/processes/systemd-units.js';
 import { refusal } from '../../contract/setup.js';
 import { linksOf, NESTED_TABLESPACE_ADVICE, nestedTablespaces } from '../agent/rejoin/data-files.js';
+import { isSystemDirectory, moveAdvice } from '../host/owner.js';
 import { runProgram } from './installations.js';
 import type { Local } from './local.js';
 
 export const AGENT_UNIT = 'quorate-postgres.service';
-
-/** A purge of the package removes the files that are written here. */
-const DROP_INS = `/etc/systemd/system/${AGENT_UNIT}.d`;
 
 /** What `ProtectHome`, `ProtectSystem` and `ReadWritePaths` cover in the packaged unit. */
 const SANDBOX = {
@@ -22,9 +20,6 @@ const SANDBOX = {
   readOnly: ['/usr', '/boot', '/efi', '/etc'],
   open: '/etc/postgresql',
 };
-
-/** Other programs trust every name in these. */
-const SYSTEM_DIRECTORY = /^\/(?:|boot|etc|home|opt|root|run|usr|usr\/(?:local|lib|share)|var|var\/lib)$/;
 
 export interface Access {
   readonly hbaFile: string;
@@ -77,10 +72,10 @@ async function parentSteps(local: Local): Promise<readonly Step[]> {
   const parent = dirname(dataDir);
   if (await canWrite(local, parent)) return [];
   const { uid, gid, mode } = statSync(parent);
-  if (uid !== 0 || ![0, owner.gid].includes(gid) || SYSTEM_DIRECTORY.test(parent)) {
+  if (uid !== 0 || ![0, owner.gid].includes(gid) || isSystemDirectory(parent)) {
     throw refusal(
       `the agent runs as ${owner.name}, who cannot create its work directory beside ${dataDir}`,
-      `Stop the server, move the data into a subdirectory of a directory that belongs to ${owner.name}, such as ${join(dataDir, 'data')}, and start it there. Then repeat the command.`,
+      `${moveAdvice(dataDir, owner.name)} Then repeat the command.`,
     );
   }
   const change = (group: number, bits: number) => () =>
@@ -91,8 +86,9 @@ async function parentSteps(local: Local): Promise<readonly Step[]> {
 
 function sandboxSteps(local: Local, written: readonly string[]): readonly Step[] {
   const text = dropInText(written, [local.binDir, local.configFile]);
-  const steps = text === null ? [] : writeSteps({ path: `${DROP_INS}/50-setup-${local.port}.conf`, text, mode: 0o644 });
-  return steps.length === 0 ? [] : [...directorySteps(DROP_INS, 0o755), ...steps, sandboxTest(local, written)];
+  // A purge of the package removes this file.
+  const steps = text === null ? [] : dropInSteps(AGENT_UNIT, `50-setup-${local.port}.conf`, text);
+  return steps.length === 0 ? [] : [...steps, sandboxTest(local, written)];
 }
 
 /** Null if the packaged unit allows all of it. */

@@ -55,7 +55,8 @@ export async function surveyOf(local: Local, session: Session): Promise<Survey> 
       /^patroni/i.test(supervisor)
         ? "To take over from it, run ts setup --from with its file on the leader's host, and then ts join on the others: docs/start/coming-from-patroni.md"
         : supervisor.startsWith('repmgr')
-          ? 'Run systemctl disable --now repmgrd on every host, and repeat the command. Replication continues without it.'
+          ? // systemctl ignores --now for an init script, such as Debian's.
+            'Run systemctl stop repmgrd && systemctl disable repmgrd on every host, and repeat the command. Replication continues without it.'
           : 'Run PostgreSQL without it on every host, and repeat the command.',
     );
   }

@@ -30,8 +30,9 @@ import {
 import { dynamicFileOf, leaderKeyCommand, listMembers, readDynamic, type Member } from './patroni-member.js';
 import { isOn, type PatroniFile } from './patroni-file.js';
 
-export const BY_HAND =
-  'To stop Patroni yourself, run patronictl pause --wait, so that PostgreSQL keeps running. Then stop and disable Patroni on every host, and run ts setup without --from.';
+export function byHand({ path }: PatroniFile): string {
+  return `To stop Patroni yourself, run patronictl -c ${path} pause --wait, so that PostgreSQL keeps running. Then stop and disable Patroni on every host, and run ts setup without --from.`;
+}
 
 /** Throws AppError E_SETUP. */
 export function requireConvertible(file: PatroniFile): void {
@@ -43,7 +44,7 @@ export function requireConvertible(file: PatroniFile): void {
   }
   const store = ['consul', 'zookeeper', 'exhibitor', 'kubernetes', 'raft'].find((key) => file.placeOf(key) !== null);
   if (store !== undefined)
-    throw refusal(`${file.placeOf(store)}: only with etcd can Patroni's leader key outlast the takeover`, BY_HAND);
+    throw refusal(`${file.placeOf(store)}: only with etcd can Patroni's leader key outlast the takeover`, byHand(file));
 }
 
 export async function planLeader(member: Member, request: MasterRequest) {
@@ -62,7 +63,7 @@ export async function planLeader(member: Member, request: MasterRequest) {
   if (isSynchronous && plan.groupKeys?.['postgres.acknowledgements'] === undefined) {
     throw refusal(
       `${dynamicFileOf(member)}:1: synchronous_mode is on, but no standby is synchronous`,
-      'Repeat the command once patronictl list shows one.',
+      `Repeat the command once patronictl -c ${file.path} list shows one.`,
     );
   }
   const mayContinue = isSynchronous && !isOn(dynamic['synchronous_mode_strict']);
@@ -182,7 +183,7 @@ async function requireReplaceable(member: Member, request: MasterRequest | Repli
   }
   await runProgram(await leaderKeyCommand(member, 'read')).catch((error: unknown) => {
     const reason = errorMessage(error).split('\n').at(-1);
-    throw refusal(`cannot use Patroni's library to keep its leader key from expiring: ${reason}`, BY_HAND);
+    throw refusal(`cannot use Patroni's library to keep its leader key from expiring: ${reason}`, byHand(file));
   });
   const [manager, second] = vipManagers();
   if (manager !== undefined && (second !== undefined || !request.hasVirtualAddress)) {
@@ -204,7 +205,7 @@ async function requireReplaceable(member: Member, request: MasterRequest | Repli
     if ((await session.query(VOLATILE_STATISTICS)).length === 0) return;
     throw refusal(
       `${await placeOf(session, 'stats_temp_directory')}: without Patroni, nothing would create this directory`,
-      `Run this, and repeat the command: patronictl -c ${file.path} edit-config --pg stats_temp_directory=pg_stat_tmp`,
+      `Run this, and repeat the command: patronictl -c ${file.path} edit-config --force --quiet --pg stats_temp_directory=pg_stat_tmp`,
     );
   });
 }

@@ -45,7 +45,7 @@ import { hasLocale, hbaFileOf, namedFiles, namedFileSchema, namedLocales } from 
 import { isHeld } from './patroni-hold.js';
 import { hasDataDir, memberOf, type Member } from './patroni-member.js';
 import { readPatroniFile, type PatroniFile } from './patroni-file.js';
-import { BY_HAND, planFollower, planLeader, predecessorOf } from './patroni-takeover.js';
+import { byHand, planFollower, planLeader, predecessorOf } from './patroni-takeover.js';
 
 const descriptionSchema = z.object({
   version: z.string(),
@@ -155,7 +155,10 @@ function foundServer(installation: Installation, isListed: boolean, named: Patro
   const planFirst = (request: MasterRequest) => {
     if (leaving?.unit.isActive === true) return planLeader(leaving, request);
     if (named === null) return planPrimary(local, request);
-    throw refusal(`no systemd unit runs Patroni with ${named.path}`, `Name the file of a running unit. ${BY_HAND}`);
+    throw refusal(
+      `no systemd unit runs Patroni with ${named.path}`,
+      `Name the file of a running unit. ${byHand(named)}`,
+    );
   };
   return {
     title,

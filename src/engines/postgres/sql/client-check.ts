@@ -118,7 +118,7 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
     return { word: 'read-only', text, stopsWrites: true };
   }
   if (facts.are_databases_read_only) {
-    const text = `Each database on ${server} has default_transaction_read_only = on, so clients cannot write. Run: alter database NAME reset default_transaction_read_only`;
+    const text = `Each database on ${server} has default_transaction_read_only = on, so clients cannot write. Run: begin read write; alter database NAME reset default_transaction_read_only; commit`;
     return { word: 'read-only', text, stopsWrites: true };
   }
   if (facts.xid_age >= MAX_XID_AGE) {

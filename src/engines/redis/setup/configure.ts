@@ -53,6 +53,7 @@ export async function planConfiguration(
   const unsaved = Object.entries(deferred)
     .filter(([name, value]) => lastNamed(server.conf.directives, name)?.args[0] !== value)
     .map(([name, value]) => ({ name, words: [value] }));
+  requirePersistence(server);
   if (changes.length === 0 && unsaved.length === 0 && isIncluded) return { steps: ofManaged, checks: [] };
   requireNotOverridden(
     server,
@@ -66,7 +67,6 @@ export async function planConfiguration(
   const directives = readDirectives(file, whole).filter(
     ({ name, args }) => args[0] !== managed && !Object.hasOwn(deferred, name),
   );
-  requirePersistence(server);
   const checks = await requireStart(server, [...directives, ...linesOfManaged(packaged, file)]);
   const ofAclFile = await aclFileSteps(server, changes);
   const write: Step = {
@@ -97,7 +97,7 @@ async function aclFileSteps(server: Inspected, changes: readonly Change[]): Prom
   const directive = lastNamed(conf.directives, 'aclfile');
   throw refusal(
     `${directive === undefined ? conf.file : placeOf(directive)}: ${title} cannot save its password in ${file}: ${cause}`,
-    `Let it write to ${dirname(file)}, or give its default user a password in that file and run ACL LOAD. Then repeat the command.`,
+    `Let it write to ${dirname(file)}, and repeat the command. Or give its default user a password in that file, run ACL LOAD, and repeat the command with --password-file.`,
   );
 }
 

@@ -237,7 +237,9 @@ describe('the preflight check of a host', () => {
     it(`reports a missing perl in the mode ${mode}`, async () => {
       const whyNotRun = (program: string) => (program === '/usr/bin/perl' ? 'does not exist' : null);
       const findings = await findingsOn({ whyNotRun }, { more });
-      expect(findings.join()).to.include('needs /usr/bin/perl, which does not exist; apt-get install perl-base');
+      expect(findings.join()).to.include(
+        'needs /usr/bin/perl, which does not exist; apt-get install --reinstall perl-base',
+      );
     });
   }
 

@@ -222,9 +222,11 @@ export class Repository {
   async #info(...options: readonly string[]) {
     const [stanza] = infoSchema.parse(JSON.parse(await this.#run(['info', '--repo=1', '--output=json', ...options])));
     if (Object.values(STATUS).includes(stanza.status.code)) return stanza;
-    const [name, { message }] = [this.#settings.stanza, stanza.repo[0]?.status ?? stanza.status];
+    const { message } = stanza.repo[0]?.status ?? stanza.status;
+    const { stanza: name, config_file: file } = this.#settings;
+    const config = file === undefined ? '' : ` --config=${file}`;
     throw new Error(
-      `pgBackRest reports "${message.split('\n')[0]}". Check that the repository is available. To create it, run on the master, or on the repository host: pgbackrest --stanza=${name} stanza-create`,
+      `pgBackRest reports "${message.split('\n')[0]}". Check that the repository is available. To create it, run on the master, as the server's user: pgbackrest --stanza=${name}${config} stanza-create`,
     );
   }
 
