@@ -45,6 +45,11 @@ describe('a PostgreSQL master whose commits do not finish', () => {
     expect([(await lab.table(other)).epoch, master.server.pids()[0]]).to.deep.equal([epoch, postmaster]);
     thaw?.();
     await lab.shows(other, new RegExp(`^degraded, master ${other.address}`));
+    // A new master is unfenced only when its monitor has the lease.
+    await waitFor(
+      'the unfencing',
+      async () => (await other.server.sql('select where pg_is_in_recovery()')).length === 0,
+    );
     expect(await other.server.sql('delete from public.writes returning client', APP)).to.have.length(1);
   });
 
