@@ -1,12 +1,19 @@
 import { tokenIn } from '../kit/process/programs.js';
-import { followAdvice, itFollowsAdvice, lacks, quoted, said, type Situation } from './follow-advice.js';
+import {
+  FINDINGS,
+  followAdvice,
+  isMaster,
+  itFollowsAdvice,
+  lacks,
+  quoted,
+  said,
+  type Situation,
+} from './follow-advice.js';
 import { InstallSite } from './site.js';
 
 const FILE = '/etc/quorate/quorate.yaml';
 const SENTINEL = 'redis-cli --no-auth-warning -h 10.0.0.5 -p 26379 -a admin SENTINEL';
 const CACHES = '10.0.0.5:6380,10.0.0.6:6380';
-const isMaster = (group: string, n: number): string =>
-  `ts show server --group ${group} | grep -E '^10.0.0.${n}\\S* +master '`;
 
 /** A second Redis, as "Add a group" in docs/guides/configuration.md describes it. */
 const cacheOf = (replicaOf: string): string => `cat > /etc/redis/redis-cache.conf <<END
@@ -55,13 +62,13 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: 'add group',
     values: { NAME: 'cache' },
     operands: `--servers ${CACHES} --password-file password`,
-    outcome: isMaster('cache', 5),
+    outcome: isMaster(5, 'cache'),
   },
   'a password in the shared settings': {
     ask: 'ts config set auth.password cache-password --group cache',
     advice: 'add group --password-file',
     values: { NAME: 'cache', FILE: 'password' },
-    outcome: isMaster('cache', 5),
+    outcome: isMaster(5, 'cache'),
   },
   'an arbiter that has been removed': {
     on: 7,
@@ -74,7 +81,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   'masters that were not evened out': {
     ask: quoted('src/monitor/operations/kinds/rebalance.ts', 'To try again'),
     advice: 'rebalance --masters',
-    outcome: `! { ${isMaster('main', 5)} && ${isMaster('cache', 5)}; } && ts switchover 10.0.0.5 --group main && ts switchover 10.0.0.5 --group cache`,
+    outcome: `! { ${isMaster(5, 'main')} && ${isMaster(5, 'cache')}; } && ts switchover 10.0.0.5 --group main && ts switchover 10.0.0.5 --group cache`,
   },
   "a Sentinel client's quorum that ends a guarantee": {
     ask: `${SENTINEL} SET main quorum 3`,
@@ -140,6 +147,23 @@ const EDITED_FILE: Situation = {
   outcome: lacks('keepalived.conf'),
 };
 
+const WITH_KEEPALIVED: Readonly<Record<string, Situation>> = {
+  'a keepalived that has stopped': {
+    on: 6,
+    arrange: 'systemctl stop keepalived',
+    ask: FINDINGS,
+    otherAdvice: 'systemctl start keepalived',
+    outcome: lacks('keepalived is not running'),
+  },
+  'a keepalived.conf that has been written': {
+    on: 6,
+    arrange: "echo '# edited' >> /etc/keepalived/keepalived.conf; ts print keepalived --write > written",
+    ask: 'cat written',
+    otherAdvice: 'systemctl reload keepalived',
+    outcome: `journalctl -u keepalived | grep -i reload; ${lacks('keepalived.conf')}`,
+  },
+};
+
 const AFTER_ONE_LOSS: Readonly<Record<string, Situation>> = {
   'a power fence that fails': {
     ask: 'ts show server',
@@ -151,7 +175,7 @@ const AFTER_ONE_LOSS: Readonly<Record<string, Situation>> = {
     ask: 'ts show server',
     advice: 'failover --force',
     operands: '--yes',
-    outcome: isMaster('main', 5),
+    outcome: isMaster(5, 'main'),
     isUnsettled: true,
   },
 };
@@ -175,7 +199,7 @@ const AFTER_TWO_LOSSES: Readonly<Record<string, Situation>> = {
   'a setting that prevents a reset': {
     ask: 'ts reset-cluster --yes',
     advice: 'reset-cluster --config-only --yes',
-    outcome: `ts config unset min_healthy_replicas --yes && ts reset-cluster --yes && ${isMaster('main', 5)}`,
+    outcome: `ts config unset min_healthy_replicas --yes && ts reset-cluster --yes && ${isMaster(5, 'main')}`,
     isUnsettled: true,
   },
 };
@@ -223,6 +247,8 @@ describe('three stock hosts with several groups', function () {
     await site.host('10.0.0.5').until(`ts config apply ${FILE} --force --yes`);
     await followAdvice(site, EDITED_FILE);
   });
+
+  itFollowsAdvice(() => site, WITH_KEEPALIVED);
 
   it("lose the master's host", async () => {
     await site.host('10.0.0.5').run('ts config set min_healthy_replicas 1; ts add server 10.0.0.6 10.0.0.5 10.0.0.7');

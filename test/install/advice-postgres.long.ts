@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { itFollowsAdvice, quoted, said, type Situation } from './follow-advice.js';
+import { advised } from '../kit/suggested-commands.js';
+import { FINDINGS, followAdvice, itFollowsAdvice, lacks, quoted, said, type Situation } from './follow-advice.js';
 import { POSTGRES_DATA, POSTGRES_PORT, PSQL, templatedPrimary, templatedStandby } from './pasts.js';
 import { asTyped, InstallSite } from './site.js';
 
@@ -12,7 +13,88 @@ const OTHER_DATA = `systemctl stop quorate-postgres postgresql@15-main; cd /
   rm -r ${POSTGRES_DATA} /srv/fast/*; runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync ${POSTGRES_DATA}
   rm ${POSTGRES_DATA}/{postgresql,pg_hba,pg_ident}.conf; systemctl start quorate-postgres`;
 
+const preloading = (libraries: string): string =>
+  `sed -i "/^shared_preload/s/=.*/= '${libraries}'/" /etc/postgresql/15/main/conf.d/role.conf
+  systemctl restart postgresql@15-main`;
+
+const BEFORE_SETUP: Readonly<Record<string, Situation>> = {
+  "a configuration directory of root's": {
+    arrange: 'chown root /etc/postgresql/15/main',
+    ask: 'ts setup --dry-run',
+    otherAdvice: 'chown postgres',
+    outcome: 'ts setup --dry-run',
+  },
+  'a data directory that does not exist': {
+    arrange: `cat > draft.yaml <<END
+monitor: { address: 10.0.0.5 }
+groups: [{ name: main, engine: postgres, servers: [10.0.0.5], auth: { user: quorate, password: secret },
+  postgres: { data_dir: /var/lib/postgresql/15/new, bin_dir: /usr/lib/postgresql/15/bin } }]
+END`,
+    ask: 'ts check config draft.yaml',
+    otherAdvice: 'install postgres postgres',
+    outcome: "ts check config draft.yaml > checked || true; ! grep 'does not exist' checked && rmdir ~postgres/15/new",
+  },
+  "Debian's repmgrd": {
+    arrange: `apt-get install -y repmgr; ${preloading('pg_stat_statements, repmgr')}
+      printf '%s\\n' node_id=1 "node_name='ts01'" "conninfo='port=${POSTGRES_PORT}'" "data_directory='${POSTGRES_DATA}'" > /etc/repmgr.conf
+      printf '%s\\n' REPMGRD_ENABLED=yes REPMGRD_CONF=/etc/repmgr.conf REPMGRD_OPTS=--daemonize=false > /etc/default/repmgrd
+      cd /; runuser -u postgres -- repmgr primary register; systemctl restart repmgrd`,
+    ask: 'ts setup --dry-run',
+    otherAdvice: 'systemctl stop repmgrd systemctl disable repmgrd',
+    outcome: `ts setup --dry-run; if systemctl is-enabled repmgrd; then exit 1; fi
+      ${PSQL} -c 'drop extension repmgr cascade'
+      ${preloading('pg_stat_statements')}
+      until ${PSQL} -c 'select count(replay_lsn) from pg_stat_replication' | grep -x 1; do sleep 1; done`,
+  },
+};
+
 const SITUATIONS: Readonly<Record<string, Situation>> = {
+  'a standby whose replay is paused': {
+    on: 7,
+    arrange: `${PSQL} -c 'select pg_wal_replay_pause()'; ${ORDER}`,
+    ask: FINDINGS,
+    otherAdvice: 'select pg_wal_replay_resume',
+    client: PSQL,
+    outcome: `${PSQL} -c 'select pg_is_wal_replay_paused()' | grep -x f`,
+  },
+  'databases that are all read-only': {
+    arrange: `for name in shop postgres; do ${PSQL} -c "alter database $name set default_transaction_read_only = on"; done`,
+    ask: FINDINGS,
+    otherAdvice: 'begin read write alter database NAME reset default_transaction_read_only commit',
+    values: { NAME: 'shop' },
+    client: `${PSQL} -v ON_ERROR_STOP=1`,
+    outcome: `${ORDER}; ${PSQL} shop -c 'alter database postgres reset all'`,
+  },
+  'an unlogged table': {
+    arrange: `${PSQL} -c 'create unlogged table carts as select 1'`,
+    ask: 'ts check config',
+    otherAdvice: 'ALTER TABLE SET LOGGED',
+    values: { '...': 'carts' },
+    client: PSQL,
+    outcome: '! ts check config | grep carts',
+  },
+  'a slot whose consumer is gone': {
+    arrange: `ts config set postgres.parameters.max_wal_size 48MB
+      ${PSQL} -c "select pg_create_physical_replication_slot('barman', true)"
+      for n in 1 2 3 4 5; do ${ORDER}; ${PSQL} -c 'select pg_switch_wal()'; done`,
+    ask: FINDINGS,
+    otherAdvice: 'select pg_drop_replication_slot',
+    client: PSQL,
+    outcome: `${lacks('barman')} && ts config unset postgres.parameters.max_wal_size`,
+  },
+  'a gap in the archive': {
+    arrange: `cd /; printf 000000010000000000000002 | runuser -u postgres tee ${POSTGRES_DATA}.quorate/archive-gap`,
+    ask: FINDINGS,
+    otherAdvice: 'rm',
+    outcome: lacks('could not archive'),
+  },
+  "a parent directory of root's": {
+    on: 7,
+    arrange: 'chown root: /var/lib/postgresql/15',
+    ask: 'ts check config',
+    otherAdvice: 'chown postgres',
+    outcome: "! ts check config | grep 'work directory'",
+  },
   'a parameter that needs a restart': {
     arrange: 'ts config set postgres.parameters.shared_buffers 96MB',
     ask: 'ts show server',
@@ -73,7 +155,7 @@ describe('three stock hosts on which a role has installed PostgreSQL with standb
 
   before(async function () {
     this.timeout(900_000);
-    site = await InstallSite.open(['nftables'], { installed: ['redis-server', 'postgresql', 'nftables'] });
+    site = await InstallSite.open(['nftables', 'repmgr'], { installed: ['redis-server', 'postgresql', 'nftables'] });
     await Promise.all(site.hosts.map((host) => host.run('systemctl disable --now redis-server')));
     await site.host('10.0.0.5').run(templatedPrimary);
     await site.host('10.0.0.6').run(templatedStandby('10.0.0.5'));
@@ -87,7 +169,7 @@ describe('three stock hosts on which a role has installed PostgreSQL with standb
     const asAdmin = `PGPASSWORD=admin psql -Xq -h 127.0.0.1 -p ${POSTGRES_PORT} -U admin postgres -c`;
     await first.run(`${PSQL} -c "create role admin superuser login password 'admin'"
       ${asAdmin} 'alter role postgres rename to founder'`);
-    const [advice] = /create role .*login/.exec((await first.attempt('ts setup --dry-run')).output) ?? [];
+    const advice = advised('create role superuser login', (await first.attempt('ts setup --dry-run')).output);
     await first.run(`${asAdmin} '${advice}'; ts setup --dry-run`);
   });
 
@@ -109,9 +191,15 @@ describe('three stock hosts on which a role has installed PostgreSQL with standb
     const first = site.host('10.0.0.5');
     await Promise.all(site.hosts.map((host) => host.run(`install -d -o postgres -m 700 ${POSTGRES_DATA}/inner`)));
     await first.run(`${PSQL} -c "create tablespace inner_space location '${POSTGRES_DATA}/inner'"`);
-    expect((await first.attempt('ts setup --dry-run')).output).to.include('inner is inside its data directory');
-    await first.run(`${PSQL} -c 'drop tablespace inner_space'; ts setup --dry-run`);
+    await first.run(`${PSQL} -c 'create table nested tablespace inner_space as select 1'`);
+    const { output } = await first.attempt('ts setup --dry-run');
+    expect(output).to.include('inner is inside its data directory');
+    const move = `${advised('ALTER TABLE ALL IN TABLESPACE', output)} inner_space SET TABLESPACE fast`;
+    await first.run(`${PSQL} -c '${move}' -c 'drop tablespace inner_space'; ts setup --dry-run`);
   });
+
+  for (const [title, situation] of Object.entries(BEFORE_SETUP))
+    it(`follow the advice for ${title}`, () => followAdvice(site, { ...situation, isUnsettled: true }));
 
   it('form a cluster without a restart, and then restart as advised', async () => {
     const first = site.host('10.0.0.5');

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { followAdvice, itFollowsAdvice, lacks, quoted, said, type Situation } from './follow-advice.js';
+import { advised } from '../kit/suggested-commands.js';
+import { followAdvice, isMaster, itFollowsAdvice, lacks, quoted, said, type Situation } from './follow-advice.js';
 import { builtRedis, instanceRedis, REDIS_PASSWORD, templatedRedis } from './pasts.js';
 import { asTyped, InstallSite } from './site.js';
 
 const SHOP = 'redis-cli -e --no-auth-warning --user shop --pass shop-password';
-const isMaster = (n: number): string => `ts show server | grep -E '^10.0.0.${n} +master '`;
 const TO_FIRST = 'ts switchover 10.0.0.5';
 const ADMIN = `redis-cli --no-auth-warning -a ${REDIS_PASSWORD}`;
 /** A write on a replica, which is as large as the key shop:large. */
@@ -369,7 +369,7 @@ describe('three stock hosts on which different roles have installed Redis', func
       systemctl daemon-reload`);
     const { output } = await first.attempt('ts setup --virtual-address 10.0.0.100 --dry-run');
     expect(output).to.match(/options\.conf:3: .* the option --bind would override/);
-    await first.run(`rm ${dropIn}; systemctl daemon-reload`);
+    await first.run(`rm ${dropIn}; ${advised('systemctl daemon-reload', output)}`);
   });
 
   it('form a cluster by the advice of each command, and keep their processes', async () => {

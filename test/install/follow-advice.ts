@@ -3,11 +3,25 @@
 
 import { expect } from 'chai';
 import { readText } from '../kit/source/source-tree.js';
-import { optionsOf, suggestedCommands } from '../kit/suggested-commands.js';
+import { awaitAdvised, optionsOf, suggestedCommands } from '../kit/suggested-commands.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { InstallSite } from './site.js';
 
-export interface Situation {
+export type Situation = Circumstances & (OwnAdvice | OtherAdvice);
+
+interface OwnAdvice {
+  /** How the advised command begins, without the program's name, and then all its options other than `--group`. */
+  readonly advice: string;
+}
+
+interface OtherAdvice {
+  /** How the gist of another program's command begins, or that of a statement. */
+  readonly otherAdvice: string;
+  /** The program that reads the statement from its standard input. */
+  readonly client?: string;
+}
+
+interface Circumstances {
   /** The last byte of the address of the host for the scripts, and for the advice. Default: 5. */
   readonly on?: number;
   /** The host for the advice, if the message sends the operator to another. */
@@ -17,8 +31,6 @@ export interface Situation {
   readonly ask: string;
   /** What the message tells the operator to do before the command. */
   readonly remedy?: string;
-  /** How the advised command begins, without the program's name, and then all its options other than `--group`. */
-  readonly advice: string;
   /** What the operator puts in the place of a placeholder. The shell expands it. */
   readonly values?: Readonly<Record<string, string>>;
   /** What the operator adds if the message only names the command. The shell expands it. */
@@ -38,6 +50,15 @@ const WAIT_MS = 90_000;
 /** For `outcome`. */
 export const said = (text: string): string => `tr -s ' \\r\\n' ' ' < advised | grep -Fe '${text}'`;
 export const lacks = (text: string): string => `! ts status --all | tr -s ' \\n' ' ' | grep -F '${text}'`;
+export const isMaster = (n: number, group?: string): string =>
+  `ts show server${group === undefined ? '' : ` --group ${group}`} | grep -E '^10.0.0.${n}\\S* +master '`;
+
+/** For `ask`: the findings of all hosts, with each on one line. */
+export const FINDINGS = String.raw`ts status --json | sed -nE 's/\\"/"/g; s/^ *"(text|advice)": "(.*)",?$/\2/p'`;
+
+/** For `prefix`, before `systemctl edit`: the operator writes these lines. The shell expands them. */
+export const editing = (...lines: readonly string[]): string =>
+  `printf '%s\\n' '[Service]' ${lines.join(' ')} > edited; SYSTEMD_EDITOR="cp $PWD/edited"`;
 
 /** For `ask`, if a test cannot produce the message at will: prints the lines of its source, with `value` for each expression. */
 export function quoted(path: string, text: string, value = ''): string {
@@ -58,18 +79,22 @@ export async function followAdvice(site: InstallSite, situation: Situation): Pro
   const { on = 5, adviceOn = on, arrange = '', remedy = '', values = {}, operands = '', prefix = '' } = situation;
   const [host, advised] = [site.host(`10.0.0.${on}`), site.host(`10.0.0.${adviceOn}`)];
   await host.run(arrange);
-  const words = await awaitAdvice(() => host.attempt(`set +e; ${situation.ask}`), situation.advice.split(' '));
+  const ask = async () => (await host.attempt(`set +e; ${situation.ask}`)).output;
+  const words = await ('advice' in situation
+    ? awaitAdvice(ask, situation.advice.split(' '))
+    : awaitAdvised(situation.otherAdvice, ask, WAIT_MS).then((command) => command.split(' ')));
   await host.run(remedy);
-  const command = words.map((word) => values[word] ?? (word.includes(' ') ? `'${word}'` : word)).join(' ');
-  const { code, output } =
-    await advised.attempt(`set +e; cat > command <<'END'\n${prefix} ts ${command} ${operands}\nEND
-    echo y | script -qec 'bash command' /dev/null > advised; code=$?; cat advised; exit $code`);
-  expect(code, `ts ${command}\n${output}`).to.equal(situation.exitCode ?? 0);
+  const typed = [prefix, ...words.map((word) => values[word] ?? word), operands].join(' ');
+  const command = 'client' in situation ? `${situation.client} <<'INPUT'\n${typed}\nINPUT` : typed;
+  const { code, output } = await advised.attempt(`set +e; cat > command <<'END'\n${command}\nEND
+    echo y | PAGER=cat script -qec 'bash command' /dev/null > advised; code=$?; cat advised; exit $code`);
+  expect(code, `${command}\n${output}`).to.equal(situation.exitCode ?? 0);
   await host.until(situation.outcome, WAIT_MS);
   if (situation.isUnsettled !== true) await site.settle();
 }
 
-async function awaitAdvice(ask: () => Promise<{ readonly output: string }>, advice: readonly string[]) {
+/** The words of the command, quoted for the shell. */
+async function awaitAdvice(ask: () => Promise<string>, advice: readonly string[]) {
   const beginning = advice.filter((word) => !word.startsWith('--')).join(' ');
   const isAdvice = (words: readonly string[]): boolean =>
     words.join(' ').startsWith(beginning) && optionsOf(words).join() === optionsOf(advice).join();
@@ -77,11 +102,11 @@ async function awaitAdvice(ask: () => Promise<{ readonly output: string }>, advi
   const find = () => suggestedCommands(message).find(isAdvice);
   const isAdvised = async (): Promise<boolean> => {
     // A message may be wrapped.
-    message = (await ask()).output.replaceAll(/\s+/g, ' ');
+    message = (await ask()).replaceAll(/\s+/g, ' ');
     return find() !== undefined;
   };
   await waitFor(`the advice ts ${advice.join(' ')}`, isAdvised, WAIT_MS).catch((cause: unknown) => {
     throw new Error(`ts ${advice.join(' ')} is not advised: ${message}`, { cause });
   });
-  return find() ?? [];
+  return ['ts', ...(find() ?? []).map((word) => (word.includes(' ') ? `'${word}'` : word))];
 }

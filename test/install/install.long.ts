@@ -4,6 +4,7 @@ import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../kit/lab/clients/client-plan.js';
 import { longestGap, type Write } from '../kit/lab/writes/write-history.js';
+import { FINDINGS, followAdvice } from './follow-advice.js';
 import { InstallSite } from './site.js';
 
 const HOOK_TIMEOUT_MS = 900_000;
@@ -258,6 +259,13 @@ describe('three stock Debian hosts, installed as the guides say', () => {
       await waitFor('a leader', async () => (await pair[0].attempt('pidof sleep')).code === 0);
     }
     await site.settle();
+    await followAdvice(site, {
+      on: 6,
+      arrange: 'systemctl stop quorate-command@volume',
+      ask: FINDINGS,
+      otherAdvice: 'systemctl restart quorate-command volume',
+      outcome: 'ts show server --group volume',
+    });
     expect(await site.host('10.0.0.7').run('ts drain 10.0.0.5')).to.include('is safe to restart');
     expect((await pair[0].attempt('pidof sleep')).code).to.equal(1);
     const leads = 'pidof sleep && test -L /srv/volumes/10.0.0.6/export && ip address | grep 10.0.0.101';

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
+import { advised } from '../kit/suggested-commands.js';
 import { waitFor } from '../kit/wait-for.js';
 import { builtPackage } from './built-package.js';
 import type { DebianHost } from './debian-host.js';
+import { editing, followAdvice, quoted } from './follow-advice.js';
 import { guideSteps } from './guide-steps.js';
 import { backendsOf, commitsDuring, HAPROXY_PORT, openPatroniSite, PSQL, type PatroniLayout } from './patroni-site.js';
 import { asTyped, type InstallSite } from './site.js';
@@ -113,18 +115,25 @@ describe('three stock Debian hosts that stay with Patroni', function () {
       expect(await refusalOf('--from other.yml')).to.include(`/root/other.yml${problem}`);
     }
     await leader.run(`cp ${FILE} other.yml`);
-    expect(await refusalOf('--from other.yml')).to.include('no systemd unit runs Patroni with /root/other.yml');
+    const unknown = await refusalOf('--from other.yml');
+    expect(unknown).to.include('no systemd unit runs Patroni with /root/other.yml');
+    await leader.run(`${advised('patronictl pause', unknown)}; ${CTL} list | grep Maintenance; ${CTL} resume --wait`);
 
     await leader.run(`${PSQL} -c 'alter system set max_connections = 30'`);
     const hidden = await refusalOf();
     expect(hidden).to.include('postgresql.auto.conf:3: max_connections = 30 would apply from the next start');
-    await leader.run(`${PSQL} -c '${/alter system .*\w/.exec(hidden)?.[0]}'`);
+    await leader.run(`${PSQL} -c '${advised('alter system reset', hidden)}'`);
 
     const unit = '/etc/systemd/system/patroni.service';
     await leader.run(`grep -v ^KillMode /lib/systemd/system/patroni.service > ${unit}; systemctl daemon-reload`);
     expect(await refusalOf()).to.include(`${unit}:6: stopping patroni.service would kill PostgreSQL too`);
-    await leader.run(`mkdir ${unit}.d; printf '[Service]\\nKillMode=process\\n' > ${unit}.d/override.conf
-      systemctl daemon-reload; ts setup --from ${FILE} --dry-run; rm -r ${unit} ${unit}.d; systemctl daemon-reload`);
+    await followAdvice(site, {
+      ask: `ts setup --from ${FILE} --dry-run`,
+      otherAdvice: 'systemctl edit patroni.service',
+      prefix: editing('KillMode=process'),
+      outcome: `ts setup --from ${FILE} --dry-run; rm -r ${unit} ${unit}.d; systemctl daemon-reload`,
+      isUnsettled: true,
+    });
 
     await leader.run(`${CTL} edit-config --force -s pause=true -s standby_cluster.host=10.0.0.6`);
     await leader.until(`grep -q standby_cluster ${DATA}/patroni.dynamic.json`);
@@ -135,6 +144,19 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await leader.run(`${CTL} resume --wait`);
     await awaitBackends(leader);
     expect(await leader.run(STATE)).to.equal(before);
+  });
+
+  it('are told how to see why Patroni cannot be asked, and how to move the statistics of an old version', async () => {
+    const unreachable = await leader.attempt(`cp -p ${FILE} kept.yml; sed -i s/:2379/:2378/g ${FILE}
+      ts setup --from ${FILE} --dry-run || cp -p kept.yml ${FILE}`);
+    expect(await leader.run(advised('patronictl list', unreachable.output))).to.include('Leader');
+    // Debian's PostgreSQL no longer has that parameter.
+    await followAdvice(site, {
+      ask: quoted('src/engines/postgres/setup/patroni-takeover.ts', 'stats_temp_directory=', FILE),
+      otherAdvice: 'patronictl edit-config',
+      outcome: `${CTL} show-config | grep 'pg_stat_tmp$'; ${CTL} edit-config --force --pg stats_temp_directory=null`,
+      isUnsettled: true,
+    });
   });
 
   it('are left to Patroni, without a failed commit, if the command is interrupted', async () => {
@@ -156,7 +178,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await leader.run(`ts setup --from ${FILE} --yes > /dev/null 2>&1 & command=$!
       until grep -q before_quorate ${DATA}/patroni.dynamic.json; do kill -0 $command; sleep 0.05; done; kill -KILL $command`);
     await leader.cutPower();
-    const [advice = 'false'] = /patronictl .*/.exec(await refusalOf()) ?? [];
+    const advice = advised('patronictl restart', await refusalOf());
     await leader.until(`${advice} | grep Success`);
     await leader.until(`${CTL} list | grep Leader; test $(${CTL} list | grep -c running) = 3`);
     await write();
@@ -207,7 +229,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await leader.cutPower();
     await write();
     await leader.run(HAS_PERMANENT_KEY);
-    await leader.run(`ts setup --from ${FILE} --yes; ! systemctl cat quorate-postgres patroni | grep leader-key`);
+    await leader.run(`ts setup --from ${FILE} --yes; ! systemctl cat patroni | grep leader-key`);
     await rollBackFirstHost();
   });
 
@@ -238,13 +260,18 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await awaitBackends(leader);
   });
 
-  it('return to Patroni by the guide if the first host is lost', async () => {
+  it('return to Patroni by the guide if the first host is lost, and keep one primary when it returns', async () => {
     const host = site.host('10.0.0.6');
     await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes`);
     await leader.powerOff();
     await host.until(RESTORE);
     await host.run(`etcdctl del ${KEY}; ${CTL} resume`);
     await write();
+    const promoted = await primaries();
+    await leader.powerOn();
+    await leader.until(`journalctl -b -u quorate-postgres | grep 'has been rolled back'; systemctl is-active quorated`);
+    expect([promoted.length, await primaries()]).to.deep.equal([1, promoted]);
+    await leader.run('! pgrep -x postgres');
   });
 });
 
@@ -293,6 +320,13 @@ describe("three stock Debian hosts with Patroni's synchronous mode and HAProxy",
     expect(await leader.run(`ts setup --from ${FILE}`)).to.include('Nothing to change.');
     expect(await site.host('10.0.0.6').run('ts join 10.0.0.5')).to.include('Nothing to change.');
     await onAll('if systemctl is-enabled patroni || systemctl start patroni; then exit 1; fi');
+  });
+
+  it('restart the agent of the first host without etcd', async () => {
+    await onAll('systemctl stop etcd');
+    await leader.run('timeout 30 systemctl restart quorate-postgres');
+    await site.settle();
+    await onAll('systemctl start etcd');
   });
 
   it('fail over under Quorate, and HAProxy follows', async () => {

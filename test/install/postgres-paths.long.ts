@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { expect } from 'chai';
+import { advised } from '../kit/suggested-commands.js';
 import { asTyped, InstallSite } from './site.js';
 
 const PSQL = 'cd /; timeout 10 runuser -u postgres -- psql -qAt -c';
@@ -13,7 +14,7 @@ const PLACES = [
   { address: '10.0.0.7', data: '/data/pgdata', parentOwner: 'root' },
 ];
 
-const ADD_LOCALE = "echo 'de_DE.UTF-8 UTF-8' >> /etc/locale.gen; locale-gen";
+const ENABLE_LOCALE = "echo 'de_DE.UTF-8 UTF-8' >> /etc/locale.gen";
 
 const moveTo = (data: string, parentOwner: string): string => `cd /
 systemctl disable --now redis-server
@@ -42,19 +43,28 @@ describe('three hosts with PostgreSQL in other directories than those of Debian'
   it("change nothing if the operator's own drop-in hides the data from the agent", async () => {
     const first = site.host('10.0.0.5');
     await first.run(`mkdir ${DROP_INS}; printf '[Service]\\nProtectHome=yes\\n' > ${DROP_INS}/override.conf`);
-    expect((await first.attempt('ts setup --yes')).output).to.match(
-      /\/home\/postgres is not writable there.*Nothing was changed/s,
-    );
+    const { output } = await first.attempt('ts setup --yes');
+    expect(output).to.match(/\/home\/postgres is not writable there.*Nothing was changed/s);
+    expect(await first.run(advised('systemctl cat', output))).to.include(`${DROP_INS}/override.conf`);
     await first.run(`rm ${DROP_INS}/override.conf; rmdir ${DROP_INS}; test ! -e /etc/quorate/quorate.yaml`);
   });
 
   it("cannot join without the master's locale", async () => {
     const first = site.host('10.0.0.5');
-    const output = await first.run(`${ADD_LOCALE}; pg_conftool 15 main set lc_monetary de_DE.UTF-8
+    const output = await first.run(`${ENABLE_LOCALE}; locale-gen; pg_conftool 15 main set lc_monetary de_DE.UTF-8
       systemctl restart postgresql@15-main; ts setup --yes --virtual-address 10.0.0.100`);
     const refused = await site.host('10.0.0.6').attempt(asTyped('ts join 10.0.0.5', [output]));
     expect(refused.output).to.match(/lacks the locale de_DE\.UTF-8.*Nothing was changed.*locale-gen/s);
-    await Promise.all(site.hosts.slice(1).map((host) => host.run(ADD_LOCALE)));
+    const generate = advised('locale-gen', refused.output);
+    await Promise.all(site.hosts.slice(1).map((host) => host.run(`${ENABLE_LOCALE}; ${generate}`)));
+  });
+
+  it("cannot join without a place for the master's tablespace", async () => {
+    const first = site.host('10.0.0.5');
+    const invitation = await first.run(`install -d -o postgres -m 700 /srv/fast
+      ${PSQL} "CREATE TABLESPACE fast LOCATION '/srv/fast'"; ts invite`);
+    const { output } = await site.host('10.0.0.6').attempt(asTyped('ts join 10.0.0.5', [invitation]));
+    await Promise.all(site.hosts.slice(1).map((host) => host.run(advised('install postgres', output))));
   });
 
   it('form a cluster, and keep their WAL directories', async () => {

@@ -47,6 +47,17 @@ describe('a pgBackRest repository host beside three stock Debian hosts', functio
       advice: 'restore --delta --time',
       outcome: "cd /; runuser -u postgres -- psql -qAt app -c 'select count(*) from orders' | grep -x 0",
     }));
+
+  it('gets a new stanza as advised, after the repository was lost', async () => {
+    await site.host('10.0.0.9').run('rm -r /var/lib/pgbackrest/*');
+    await followAdvice(site, {
+      on: Number((await site.shownMaster()).address.slice(-1)),
+      ask: 'ts backup',
+      otherAdvice: 'pgbackrest stanza-create',
+      prefix: 'runuser -u postgres --',
+      outcome: 'ts backup',
+    });
+  });
 });
 
 function expectNoWarning(status: string): string {

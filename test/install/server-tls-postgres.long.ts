@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { advised } from '../kit/suggested-commands.js';
 import { testServerTls } from './server-tls.js';
 import { POSTGRES_PACKAGES } from './site.js';
 
@@ -18,6 +19,7 @@ describe('ts setup --tls with PostgreSQL on three stock Debian hosts', function 
       echo 'hostssl app app 10.0.0.0/24 scram-sha-256' >> /etc/postgresql/15/main/pg_hba.conf`,
     write: (host, value) => `${psql(host)} "insert into items values ('${value}')"`,
     has: (host, value) => `${psql(host)} "select distinct 1 from items where item = '${value}'" | grep -x 1`,
+    example: (output, value) => `PGPASSWORD=app ${advised('psql', output)} app -c 'table items' | grep ${value}`,
     links: `${LOCAL} -c "select pg_postmaster_start_time(), pid from pg_stat_replication where state = 'streaming' order by pid"`,
     reload: 'systemctl reload postgresql',
     // A commit that no standby gets, so that the server must be rewound.

@@ -1,3 +1,4 @@
+import { advised } from '../kit/suggested-commands.js';
 import { testServerTls } from './server-tls.js';
 
 const cli = (host: string) =>
@@ -14,6 +15,7 @@ describe('ts setup --tls with Redis on three stock Debian hosts', function () {
     prepare: (value) => `redis-cli SET ${value} 1`,
     write: (host, value) => `${cli(host)} SET ${value} 1`,
     has: (host, value) => `${cli(host)} GET ${value} | grep -x 1`,
+    example: (output, value) => `${advised('redis-cli', output)} GET ${value} < /etc/quorate/redis-password | grep 1$`,
     links: `${LOCAL} INFO server | grep run_id; ${LOCAL} CLIENT LIST TYPE replica | grep -o '^id=[0-9]*' | sort`,
     reload: `${LOCAL} CONFIG SET tls-cert-file /etc/quorate/issued-telemetry.pem`,
     kill: 'kill -KILL $(pidof redis-server)',

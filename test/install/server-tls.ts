@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { issueCertificate } from '../../src/cli/commands/setup/authority.js';
+import { advised } from '../kit/suggested-commands.js';
 import type { DebianHost } from './debian-host.js';
 import { followAdvice, lacks } from './follow-advice.js';
 import { InstallSite } from './site.js';
@@ -16,6 +17,8 @@ export interface TlsEngine {
   /** These verify the server at `host` with /root/ca.pem. */
   write(host: string, value: string): string;
   has(host: string, value: string): string;
+  /** Completes the example of a client in the output of `ts setup` to a command that reads `value`. */
+  example(output: string, value: string): string;
   /** Prints what identifies the master's process, and each of its connections to a replica. */
   readonly links: string;
   readonly reload: string;
@@ -97,6 +100,7 @@ export function testServerTls(engine: TlsEngine): void {
     const output = await site.follow(`${GUIDE}#Servers`);
     expect(output).to.include(engine.warning).and.include('with a copy of /etc/quorate/ca.pem');
     await everywhere('cp /etc/quorate/ca.pem .');
+    await first.run(engine.example(output, 'secret-value-old'));
     await replicate('secret-value-first');
     for (const host of site.hosts)
       for (const name of ['localhost', '127.0.0.1']) await host.run(engine.has(name, 'secret-value-old'));
@@ -123,7 +127,8 @@ export function testServerTls(engine: TlsEngine): void {
       // Otherwise the monitor looks only once a minute.
       await first.run('systemctl reload quorated');
       const warning = 'the certificate of telemetry has not been renewed';
-      await site.host('10.0.0.7').until(`ts status | tr -s ' \\n' ' ' | grep '${warning}'`);
+      const status = await site.host('10.0.0.7').until(`ts status | tr -s ' \\n' ' ' | grep '${warning}'`);
+      expect(await first.run(advised('journalctl quorate-certificate', status))).to.include(`${ISSUED}.key`);
       await first.run(`mv kept.key ${ISSUED}.key; systemctl start quorate-certificate`);
       await site.host('10.0.0.7').until(`ts status > status; ! grep certificate status`);
     });

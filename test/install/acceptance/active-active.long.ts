@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
+import { advised } from '../../kit/suggested-commands.js';
 import { waitFor } from '../../kit/wait-for.js';
 import type { DebianHost } from '../debian-host.js';
 import type { InstallSite } from '../site.js';
@@ -152,7 +153,7 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
   it('refuses to add a MongoDB that it cannot check for data', async () => {
     const output = await refusal('ts add host 10.0.0.8 --group documents');
     expect(output).to.include('may have data');
-    const [advice = 'false'] = /install -o .*mongodb-key/.exec(output) ?? [];
+    const advice = advised('install quorate KEYFILE', output);
     await onEach([c, d], advice.replace('KEYFILE', '/etc/mongod.key'));
   });
 
@@ -167,8 +168,7 @@ describe('active-active nodes with a core behind their UI, RabbitMQ and MongoDB'
 
   it('refuses to remove a node that has the only copy of a queue, even in a hidden virtual host', async () => {
     await c.run(`${broker('PUT', 'vhosts/other', {})}; ${broker('PUT', 'queues/other/single', { durable: true })}`);
-    const [advice = 'false'] = /rabbitmqctl set_permissions .*''/.exec(await refusal('ts remove host 10.0.0.7')) ?? [];
-    await a.run(advice);
+    await a.run(advised('rabbitmqctl set_permissions', await refusal('ts remove host 10.0.0.7')));
     expect(await refusal('ts remove host 10.0.0.7')).to.include('would stop or lose messages: other/single');
     await c.run(broker('DELETE', 'vhosts/other'));
     await expectMembers(a, b, c, d);

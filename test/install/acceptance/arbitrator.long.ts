@@ -7,6 +7,7 @@ import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import type { GroupDocument } from '../../../src/api/group.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { advised } from '../../kit/suggested-commands.js';
 import type { DebianHost } from '../debian-host.js';
 import { InstallSite } from '../site.js';
 
@@ -83,8 +84,9 @@ describe('the arbitrator profile, with a Galera database,', function () {
   const bootstrapSlave = async (): Promise<void> => {
     const advice = /Bootstrap from \.6:3306.*galera_new_cluster/;
     for (const host of site.hosts) await shows(host, 'database', advice);
+    const bootstrap = advised('galera_new_cluster', (await slave.attempt('ts show server --group database')).output);
     await arbitrator.run('systemctl stop garb');
-    await slave.run("sed -i '/^safe_to_bootstrap/s/0/1/' /var/lib/mysql/grastate.dat; galera_new_cluster");
+    await slave.run(`sed -i '/^safe_to_bootstrap/s/0/1/' /var/lib/mysql/grastate.dat; ${bootstrap}`);
     await master.run('systemctl start mariadb');
     await arbitrator.run('systemctl start garb');
     await shows(master, 'database', /^ok\n/);

@@ -66,7 +66,7 @@ export class RabbitCluster {
   }
 
   /** Declares a queue whose leader is on node `n`. */
-  async declare(n: number, name: string, type: 'quorum' | 'classic'): Promise<void> {
+  async declare(n: number, name: string, type: 'quorum' | 'classic' | 'stream'): Promise<void> {
     await this.api(n, 'PUT', `queues/%2F/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
   }
 

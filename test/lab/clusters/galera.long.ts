@@ -4,6 +4,7 @@ import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { explainFailures, Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { GALERA_LOGIN, GaleraCluster } from '../../kit/fleet/galera-cluster.js';
 import { between } from '../../kit/lab/hosts/cut.js';
+import { awaitAdvised } from '../../kit/suggested-commands.js';
 import { waitFor } from '../../kit/wait-for.js';
 
 const GROUP = 'accounts';
@@ -30,6 +31,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     auto_restart: { command: ['touch', restarted(n)], after: '10s' },
   });
   const shows = (n: number, pattern: RegExp) => fleet.shows(n, GROUP, pattern, TIMEOUT_MS);
+  const notes = async () => (await fleet.group(2, GROUP)).notes.map(({ text }) => text).join('\n');
   const settle = () => fleet.settle(GROUP, TIMEOUT_MS);
   const readiness = async (n: number) => (await fleet.get(n, '/readiness')).slice(-3);
   const desync = async (n: number) => (await galera.sql(n, 'SELECT @@wsrep_desync')).trim();
@@ -120,14 +122,14 @@ describe('a real Galera cluster with logins and TLS', function () {
   it('takes a node that refuses writes out of service', async () => {
     for (const [setting, pattern] of [
       ['read_only = ON', /\.6 active - - read-only/],
-      ['read_only = OFF, GLOBAL wsrep_reject_queries = ALL', /\.6 active - - (?:rejects queries|maintenance)/],
+      ['wsrep_reject_queries = ALL', /\.6 active - - (?:rejects queries|maintenance)/],
     ] as const) {
       await galera.sql(2, `SET GLOBAL ${setting}`);
       await shows(2, pattern);
       await waitFor('a failing check', async () => (await readiness(2)) === '503');
+      await galera.sql(2, await awaitAdvised('SET GLOBAL', notes));
+      await settle();
     }
-    await galera.sql(2, 'SET GLOBAL wsrep_reject_queries = NONE');
-    await settle();
   });
 
   it('names the node that stalls all writes through flow control', async () => {
@@ -193,7 +195,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     await shows(2, /\.6 active - - non-primary[^]*Do not bootstrap yet: \.5:3306 has not recorded its position/);
     for (const n of [1, 3]) await galera.record(n);
     await shows(1, /Bootstrap from \.6:3306.*pc\.bootstrap=YES/);
-    await galera.sql(2, "SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
+    await galera.sql(2, await awaitAdvised('SET GLOBAL wsrep_provider_options', notes));
     await shows(1, /^degraded[^]*\.6 active - - ok[^]*1\/3. No more may fail/);
     await insert(2, 5);
     galera.nodes.get(2)?.kill('SIGKILL');

@@ -9,13 +9,18 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Fleet } from '../../kit/fleet/fleet.js';
 import { askMongo } from '../../kit/fleet/mongo-set.js';
 import { requireMongod } from '../../kit/servers/conda-forge.js';
+import { requireMongosh } from '../../kit/servers/mongosh.js';
+import { awaitAdvised } from '../../kit/suggested-commands.js';
 
-describe('a real MongoDB server that is to join a replica set', () => {
+describe('a real MongoDB server that is to join a replica set', function () {
+  this.timeout(300_000);
   let fleet: Fleet;
   let mongod: string;
+  let mongosh: string;
   const key = (name: string) => join(fleet.dir, name);
   before(async function () {
     mongod = await requireMongod(this);
+    mongosh = await requireMongosh(this);
     fleet = new Fleet();
     const keys = { key: 'thekey\noftheset\n', list: '- thekeyoftheset\n- thenextkey\n', wrong: 'anotherkey' };
     for (const [name, text] of Object.entries(keys)) writeFileSync(key(name), text, { mode: 0o600 });
@@ -55,5 +60,26 @@ describe('a real MongoDB server that is to join a replica set', () => {
       expect(await verdict(2, options)).to.include('may have data');
     expect(await verdict(2, { set: 'other' })).to.include('waits for the replica set rs0');
     for (const file of ['key', 'list']) expect(await verdict(2, { file })).to.equal('accepted');
+  });
+
+  it('forms a replica set by the advice for the shell', async () => {
+    await fleet.close();
+    fleet = new Fleet();
+    for (const n of [1, 2]) await start(n, '--replSet', 'rs0');
+    await fleet.startAlone([{ name: 'documents', engine: 'mongodb', servers: fleet.addresses.slice(0, 2) }]);
+    const table = async () => (await fleet.ts(1, 'show', 'server')).said;
+    const shell = async (script: string): Promise<string> => {
+      const words = ['--quiet', '--host', fleet.address(1), '--eval', script];
+      const { code, said } = await fleet.exec(1, ['env', `HOME=${fleet.home(1)}`, mongosh, ...words]);
+      expect(code, said).to.equal(0);
+      return said;
+    };
+    await shell(await awaitAdvised('rs.initiate', table));
+    expect(await shell(await awaitAdvised('rs.conf', table))).to.include(fleet.address(1));
+    await shell((await awaitAdvised('rs.add', table)).replace('()', `('${fleet.address(2)}')`));
+    await fleet.settle('documents', 60_000);
+    await askMongo(fleet.address(1), { fsync: 1, lock: true });
+    await shell(await awaitAdvised('db.fsyncUnlock', table));
+    await fleet.settle('documents', 60_000);
   });
 });

@@ -3,6 +3,7 @@ import { explainFailures, Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/f
 import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { readText } from '../../kit/source/source-tree.js';
+import { advised, awaitAdvised } from '../../kit/suggested-commands.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { between } from '../../kit/lab/hosts/cut.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
@@ -64,6 +65,8 @@ describe('a real cluster of RabbitMQ', () => {
     const refused = await fleet.ts(1, 'drain', fleet.address(3));
     expect(refused.said).to.include('these queues would stop or lose messages: alone');
     expect(await fleet.table(3, GROUP)).to.not.include('health checks');
+    await follow(1, advised('rabbitmqctl sync_queue VHOST NAME', await notes(3)).replace('VHOST NAME', '/ alone'));
+    await fleet.settle(GROUP, TIMEOUT_MS);
     await rabbit.api(3, 'DELETE', 'queues/%2F/alone');
   });
 
@@ -115,9 +118,13 @@ describe('a real cluster of RabbitMQ', () => {
     await rabbit.nodes.get(2)?.restart();
   });
 
-  it('takes back a node that has lost its data, by the steps that it prints', async () => {
+  async function startMonitorsWithTools(): Promise<void> {
     const tool_prefix = (n: number) => [...rabbit.environment(n), 'PATH=/usr/lib/rabbitmq/bin:/usr/bin'];
     await fleet.startMonitors((n) => [{ ...broker, rabbitmq: { ...SETTINGS, tool_prefix: tool_prefix(n) } }]);
+  }
+
+  it('takes back a node that has lost its data, by the steps that it prints', async () => {
+    await startMonitorsWithTools();
     await rabbit.nodes.get(3)?.stop(TIMEOUT_MS);
     await fleet.exec(3, [
       'sh',
@@ -126,15 +133,48 @@ describe('a real cluster of RabbitMQ', () => {
     ]);
     await rabbit.nodes.get(3)?.restart();
     await fleet.shows(3, GROUP, /\.7 active - - other members/, TIMEOUT_MS);
-    expect((await fleet.ts(1, 'add', 'host', '10.0.0.7')).said).to.include(
-      'rabbitmqctl stop_app; ts remove host 10.0.0.7',
-    );
-    await rabbit.ctl(3, 'stop_app');
+    const { said } = await fleet.ts(1, 'add', 'host', '10.0.0.7');
+    expect(said).to.include('rabbitmqctl stop_app; ts remove host 10.0.0.7');
+    await follow(3, advised('rabbitmqctl cluster_status', await notes(3)));
+    await follow(3, advised('rabbitmqctl stop_app', said));
     await fleet.order(3, 'remove', 'host', '10.0.0.7', '--group', GROUP);
-    await rabbit.ctl(3, 'start_app');
+    await follow(3, advised('rabbitmqctl start_app', said));
     await fleet.order(1, 'add', 'host', '10.0.0.7');
     await fleet.shows(3, GROUP, /^ok[^]*Members working: 3\/3/, TIMEOUT_MS);
   });
+
+  it('removes a node with a stream and a single queue, and takes it back, by the advice of each refusal', async () => {
+    const removal = async () => (await fleet.ts(1, 'remove', 'host', '10.0.0.7', '--group', GROUP, '--dry-run')).said;
+    await fleet.startMonitors([{ ...broker, servers: [...fleet.addresses, '10.0.0.9'] }]);
+    const withoutMonitor = async () => (await fleet.ts(1, 'add', 'host', '10.0.0.9', '--group', GROUP)).said;
+    const join = await awaitAdvised('rabbitmqctl join_cluster', withoutMonitor, 40_000);
+    await startMonitorsWithTools();
+    await fleet.settle(GROUP, TIMEOUT_MS);
+    await rabbit.declare(1, 'events', 'stream');
+    const ofStream = await awaitAdvised('rabbitmq-streams delete_replica VHOST NAME', removal);
+    await follow(1, ofStream.replace('VHOST NAME', '/ events'));
+    await rabbit.declare(3, 'single', 'classic');
+    const forget = await awaitAdvised('rabbitmqctl forget_cluster_node', removal);
+    await follow(3, advised('rabbitmqctl stop_app', await removal()));
+    await follow(1, forget);
+    await rabbit.api(1, 'DELETE', 'queues/%2F/events');
+    await fleet.order(1, 'remove', 'host', '10.0.0.7', '--group', GROUP);
+    const { said } = await fleet.ts(1, 'add', 'host', '10.0.0.7');
+    await follow(3, `${advised('rabbitmqctl force_reset', said)}; ${advised('rabbitmqctl start_app', said)}`);
+    await follow(3, `rabbitmqctl stop_app; ${join}; rabbitmqctl start_app`);
+    await fleet.order(1, 'add', 'host', '10.0.0.7');
+    await fleet.shows(3, GROUP, /^ok[^]*Members working: 3\/3/, TIMEOUT_MS);
+  });
+
+  it('says how to open the management port', async () => {
+    await follow(2, 'rabbitmq-plugins disable rabbitmq_management');
+    await follow(2, await awaitAdvised('rabbitmq-plugins enable rabbitmq_management', () => notes(2)));
+    await fleet.settle(GROUP, TIMEOUT_MS);
+  });
+
+  async function notes(n: number): Promise<string> {
+    return (await fleet.group(n, GROUP)).notes.map(({ text }) => text).join('\n');
+  }
 
   /** Runs commands of the guide, or advice from a message, on a node's host. */
   async function follow(n: number, commands: string): Promise<void> {
@@ -145,10 +185,12 @@ describe('a real cluster of RabbitMQ', () => {
 
   it('can be watched with only the permissions in the guide', async () => {
     await rabbit.api(1, 'PUT', 'vhosts/old%20shop');
-    await rabbit.api(1, 'PUT', 'users/watcher', { password: 'few rights', tags: 'monitoring' });
+    await rabbit.api(1, 'PUT', 'users/watcher', { password: 'few rights', tags: '' });
     const grants = readText('docs/guides/rabbitmq.md').match(/^rabbitmqctl .*set_permissions .*$/gm) ?? [];
     await follow(1, grants.join('\n').replaceAll(' quorate ', ' watcher '));
     await fleet.startMonitors([{ ...broker, auth: { user: 'watcher', password: 'few rights' } }]);
+    const tag = await awaitAdvised('rabbitmqctl set_user_tags USER monitoring', () => notes(1));
+    await follow(1, tag.replace('USER', 'watcher'));
     await fleet.settle(GROUP);
     await pause(systemTimers, 5000);
     expect(await fleet.table(1, GROUP)).to.match(/^ok\n/);
@@ -163,7 +205,7 @@ describe('a real cluster of RabbitMQ', () => {
     await fleet.ts(1, 'undrain', fleet.address(3));
     await fleet.shows(1, GROUP, /^degraded[^]*cannot be checked: shop/);
     await fleet.alerts(['QuorateProblem']);
-    await follow(1, /rabbitmqctl set_permissions .*''/.exec(refused.said)?.[0] ?? 'false');
+    await follow(1, advised('rabbitmqctl set_permissions', refused.said));
     await fleet.shows(3, GROUP, /stop if one more node fails: shop\/orders/);
     expect((await fleet.ts(1, 'drain', fleet.address(3))).said).to.include('would stop or lose messages: shop/orders');
     await rabbit.api(3, 'DELETE', 'queues/shop/orders');
@@ -178,8 +220,7 @@ describe('a real cluster of RabbitMQ', () => {
       `[begin catch (fun() -> ${kill} end)(), timer:sleep(700) end || _ <- lists:seq(1, 8)].`,
     );
     await fleet.shows(1, GROUP, /^degraded[^]*\.6 active - - vhost down[^]*these virtual hosts: shop/);
-    const { notes } = await fleet.group(1, GROUP);
-    await follow(2, /rabbitmqctl restart_vhost -p \w+/.exec(notes.map(({ text }) => text).join())?.[0] ?? 'false');
+    await follow(2, advised('rabbitmqctl restart_vhost', await notes(1)));
     await fleet.settle(GROUP, TIMEOUT_MS);
   });
 

@@ -2,6 +2,7 @@ import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync } fro
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
+import { advised } from '../../kit/suggested-commands.js';
 import { GROUP, Site } from '../../kit/process/site.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { tokenIn, ts, tsWithOperator } from '../../kit/process/programs.js';
@@ -39,10 +40,7 @@ describe('ts setup and ts join with servers that accept only TLS', () => {
 
   it('creates a cluster that verifies its servers, after advice that works', async () => {
     const setUp = () => run(1, 'setup', '--group', GROUP);
-    expect((await setUp()).output).to.include(
-      'Run CONFIG SET tls-replication yes on it, add that setting to its redis.conf',
-    );
-    await site.server(1).cli('CONFIG', 'SET', 'tls-replication', 'yes');
+    await site.server(1).cli(...advised('CONFIG SET tls-replication yes', (await setUp()).output).split(' '));
     await site.server(1).cli('CONFIG', 'REWRITE');
     await site.server(1).cli('SET', 'kept', 'yes');
     const { code, output } = await setUp();

@@ -9,7 +9,7 @@ import { EVERY_NOTE } from '../../kit/monitor/every-note.js';
 import { ask } from '../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { readSources, type SourceFile } from '../../kit/source/source-tree.js';
-import { optionsOf, suggestedCommands } from '../../kit/suggested-commands.js';
+import { gistOf, optionsOf, otherCommands, suggestedCommands } from '../../kit/suggested-commands.js';
 import { M, S } from '../../kit/worlds/lab.js';
 import { useMonitor } from './use-monitor.js';
 
@@ -151,6 +151,20 @@ describe('each command and option that a message suggests', () => {
   });
 });
 
+describe('each command of another program that a message suggests, and each statement for a server', () => {
+  it('is taken from the message by a test with real servers, and run', () => {
+    const followed = ['test/install', 'test/lab', 'test/process']
+      .flatMap((directory) => readSources(directory))
+      .flatMap(({ text }) => [...text.matchAll(/(?:otherAdvice: |[aA]dvised\(\s*)'([^']+)'/g)].map(([, gist]) => gist));
+    const missing = readSources('src').flatMap((file) =>
+      otherCommands(stringsOf(file))
+        .map(gistOf)
+        .flatMap((gist) => (followed.some((each) => `${each} `.startsWith(`${gist} `)) ? [] : `${file.path}: ${gist}`)),
+    );
+    expect(missing).to.deep.equal([]);
+  });
+});
+
 /** The name of the command, alone and with each of its options. */
 function usesOf(words: readonly string[]): readonly string[] {
   const name = COMMANDS.find((command) => `${words.join(' ')} `.startsWith(`${command.name} `))?.name ?? `${words[0]}`;
@@ -170,7 +184,7 @@ function stringsOf({ text, comments }: SourceFile): string {
     .replace(/--group \$\{[^}]*\}/g, '--group billing')
     .replace(/--accept-loss \$\{[^}]*\}/g, '--accept-loss 1')
     .replace(/\$\{[^}]*\}/g, '10.0.0.6')
-    .replace(/'(?=[,;:)\n])/g, '\n');
+    .replace(/'(?=[,;:)\]\n]| \})|\\n/g, '\n');
 }
 
 /** These would write files, start programs or wait for input. */
