@@ -3,8 +3,7 @@
 
 import { expect } from 'chai';
 import { readText } from '../kit/source/source-tree.js';
-import { awaitAdvised, optionsOf, suggestedCommands } from '../kit/suggested-commands.js';
-import { waitFor } from '../kit/wait-for.js';
+import { awaitAdvice, awaitAdvised, optionsOf, suggestedCommands } from '../kit/suggested-commands.js';
 import type { InstallSite } from './site.js';
 
 export type Situation = Circumstances & (OwnAdvice | OtherAdvice);
@@ -81,8 +80,8 @@ export async function followAdvice(site: InstallSite, situation: Situation): Pro
   await host.run(arrange);
   const ask = async () => (await host.attempt(`set +e; ${situation.ask}`)).output;
   const words = await ('advice' in situation
-    ? awaitAdvice(ask, situation.advice.split(' '))
-    : awaitAdvised(situation.otherAdvice, ask, WAIT_MS).then((command) => command.split(' ')));
+    ? awaitOwnAdvice(ask, situation.advice.split(' '))
+    : awaitAdvised(situation.otherAdvice, ask).then((command) => command.split(' ')));
   await host.run(remedy);
   const typed = [prefix, ...words.map((word) => values[word] ?? word), operands].join(' ');
   const command = 'client' in situation ? `${situation.client} <<'INPUT'\n${typed}\nINPUT` : typed;
@@ -94,19 +93,12 @@ export async function followAdvice(site: InstallSite, situation: Situation): Pro
 }
 
 /** The words of the command, quoted for the shell. */
-async function awaitAdvice(ask: () => Promise<string>, advice: readonly string[]) {
+async function awaitOwnAdvice(ask: () => Promise<string>, advice: readonly string[]) {
   const beginning = advice.filter((word) => !word.startsWith('--')).join(' ');
   const isAdvice = (words: readonly string[]): boolean =>
     words.join(' ').startsWith(beginning) && optionsOf(words).join() === optionsOf(advice).join();
-  let message = '';
-  const find = () => suggestedCommands(message).find(isAdvice);
-  const isAdvised = async (): Promise<boolean> => {
-    // A message may be wrapped.
-    message = (await ask()).replaceAll(/\s+/g, ' ');
-    return find() !== undefined;
-  };
-  await waitFor(`the advice ts ${advice.join(' ')}`, isAdvised, WAIT_MS).catch((cause: unknown) => {
-    throw new Error(`ts ${advice.join(' ')} is not advised: ${message}`, { cause });
-  });
-  return ['ts', ...(find() ?? []).map((word) => (word.includes(' ') ? `'${word}'` : word))];
+  // A message may be wrapped.
+  const find = (message: string) => suggestedCommands(message.replaceAll(/\s+/g, ' ')).find(isAdvice);
+  const words = await awaitAdvice(`ts ${advice.join(' ')}`, ask, find);
+  return ['ts', ...words.map((word) => (word.includes(' ') ? `'${word}'` : word))];
 }

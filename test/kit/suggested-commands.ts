@@ -65,14 +65,22 @@ export function advised(gist: string, message: string): string {
 }
 
 /** Like `advised`, but repeats the question until the answer has the command. */
-export async function awaitAdvised(gist: string, ask: () => Promise<string>, timeoutMs = 90_000): Promise<string> {
+export function awaitAdvised(gist: string, ask: () => Promise<string>): Promise<string> {
+  return awaitAdvice(gist, ask, (message) =>
+    otherCommands(message).some((command) => gistOf(command).startsWith(gist)) ? advised(gist, message) : undefined,
+  );
+}
+
+/** Repeats the question until `find` finds the advice in the answer. `title` names the advice in the error. */
+export async function awaitAdvice<T>(
+  title: string,
+  ask: () => Promise<string>,
+  find: (message: string) => T | undefined,
+): Promise<T> {
   let message = '';
-  const isAdvised = async (): Promise<boolean> => {
-    message = await ask();
-    return otherCommands(message).some((command) => gistOf(command).startsWith(gist));
-  };
-  await waitFor(`the advice ${gist}`, isAdvised, timeoutMs).catch((cause: unknown) => {
-    throw new Error(`${gist} is not advised: ${message}`, { cause });
-  });
-  return advised(gist, message);
+  const isAdvised = async (): Promise<boolean> => find((message = await ask())) !== undefined;
+  const cause = await waitFor(`the advice ${title}`, isAdvised, 90_000).catch((error: unknown) => error);
+  const found = find(message);
+  if (found === undefined) throw new Error(`${title} is not advised: ${message}`, { cause });
+  return found;
 }

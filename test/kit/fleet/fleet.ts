@@ -185,6 +185,11 @@ export class Fleet {
     return JSON.parse((await this.get(n, `/api/v1/groups/${name}`)).slice(0, -4));
   }
 
+  /** The group's notes as host `n` shows them, with one on each line. */
+  async notes(n: number, name: string): Promise<string> {
+    return (await this.group(n, name)).notes.map(({ text }) => text).join('\n');
+  }
+
   /** Waits until the group's health and table match. Columns are separated by one space, and hosts appear as `.5`. */
   async shows(n: number, name: string, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
     const missing = async (): Promise<string | null> => {

@@ -31,7 +31,7 @@ describe('a real Galera cluster with logins and TLS', function () {
     auto_restart: { command: ['touch', restarted(n)], after: '10s' },
   });
   const shows = (n: number, pattern: RegExp) => fleet.shows(n, GROUP, pattern, TIMEOUT_MS);
-  const notes = async () => (await fleet.group(2, GROUP)).notes.map(({ text }) => text).join('\n');
+  const notes = () => fleet.notes(2, GROUP);
   const settle = () => fleet.settle(GROUP, TIMEOUT_MS);
   const readiness = async (n: number) => (await fleet.get(n, '/readiness')).slice(-3);
   const desync = async (n: number) => (await galera.sql(n, 'SELECT @@wsrep_desync')).trim();

@@ -65,7 +65,10 @@ describe('a real cluster of RabbitMQ', () => {
     const refused = await fleet.ts(1, 'drain', fleet.address(3));
     expect(refused.said).to.include('these queues would stop or lose messages: alone');
     expect(await fleet.table(3, GROUP)).to.not.include('health checks');
-    await follow(1, advised('rabbitmqctl sync_queue VHOST NAME', await notes(3)).replace('VHOST NAME', '/ alone'));
+    await follow(
+      1,
+      advised('rabbitmqctl sync_queue VHOST NAME', await fleet.notes(3, GROUP)).replace('VHOST NAME', '/ alone'),
+    );
     await fleet.settle(GROUP, TIMEOUT_MS);
     await rabbit.api(3, 'DELETE', 'queues/%2F/alone');
   });
@@ -135,7 +138,7 @@ describe('a real cluster of RabbitMQ', () => {
     await fleet.shows(3, GROUP, /\.7 active - - other members/, TIMEOUT_MS);
     const { said } = await fleet.ts(1, 'add', 'host', '10.0.0.7');
     expect(said).to.include('rabbitmqctl stop_app; ts remove host 10.0.0.7');
-    await follow(3, advised('rabbitmqctl cluster_status', await notes(3)));
+    await follow(3, advised('rabbitmqctl cluster_status', await fleet.notes(3, GROUP)));
     await follow(3, advised('rabbitmqctl stop_app', said));
     await fleet.order(3, 'remove', 'host', '10.0.0.7', '--group', GROUP);
     await follow(3, advised('rabbitmqctl start_app', said));
@@ -147,7 +150,7 @@ describe('a real cluster of RabbitMQ', () => {
     const removal = async () => (await fleet.ts(1, 'remove', 'host', '10.0.0.7', '--group', GROUP, '--dry-run')).said;
     await fleet.startMonitors([{ ...broker, servers: [...fleet.addresses, '10.0.0.9'] }]);
     const withoutMonitor = async () => (await fleet.ts(1, 'add', 'host', '10.0.0.9', '--group', GROUP)).said;
-    const join = await awaitAdvised('rabbitmqctl join_cluster', withoutMonitor, 40_000);
+    const join = await awaitAdvised('rabbitmqctl join_cluster', withoutMonitor);
     await startMonitorsWithTools();
     await fleet.settle(GROUP, TIMEOUT_MS);
     await rabbit.declare(1, 'events', 'stream');
@@ -168,13 +171,9 @@ describe('a real cluster of RabbitMQ', () => {
 
   it('says how to open the management port', async () => {
     await follow(2, 'rabbitmq-plugins disable rabbitmq_management');
-    await follow(2, await awaitAdvised('rabbitmq-plugins enable rabbitmq_management', () => notes(2)));
+    await follow(2, await awaitAdvised('rabbitmq-plugins enable rabbitmq_management', () => fleet.notes(2, GROUP)));
     await fleet.settle(GROUP, TIMEOUT_MS);
   });
-
-  async function notes(n: number): Promise<string> {
-    return (await fleet.group(n, GROUP)).notes.map(({ text }) => text).join('\n');
-  }
 
   /** Runs commands of the guide, or advice from a message, on a node's host. */
   async function follow(n: number, commands: string): Promise<void> {
@@ -189,7 +188,7 @@ describe('a real cluster of RabbitMQ', () => {
     const grants = readText('docs/guides/rabbitmq.md').match(/^rabbitmqctl .*set_permissions .*$/gm) ?? [];
     await follow(1, grants.join('\n').replaceAll(' quorate ', ' watcher '));
     await fleet.startMonitors([{ ...broker, auth: { user: 'watcher', password: 'few rights' } }]);
-    const tag = await awaitAdvised('rabbitmqctl set_user_tags USER monitoring', () => notes(1));
+    const tag = await awaitAdvised('rabbitmqctl set_user_tags USER monitoring', () => fleet.notes(1, GROUP));
     await follow(1, tag.replace('USER', 'watcher'));
     await fleet.settle(GROUP);
     await pause(systemTimers, 5000);
@@ -220,7 +219,7 @@ describe('a real cluster of RabbitMQ', () => {
       `[begin catch (fun() -> ${kill} end)(), timer:sleep(700) end || _ <- lists:seq(1, 8)].`,
     );
     await fleet.shows(1, GROUP, /^degraded[^]*\.6 active - - vhost down[^]*these virtual hosts: shop/);
-    await follow(2, advised('rabbitmqctl restart_vhost', await notes(1)));
+    await follow(2, advised('rabbitmqctl restart_vhost', await fleet.notes(1, GROUP)));
     await fleet.settle(GROUP, TIMEOUT_MS);
   });
 
