@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { readText } from '../kit/source/source-tree.js';
 import { advised } from '../kit/suggested-commands.js';
 import { waitFor } from '../kit/wait-for.js';
 import { builtPackage } from './built-package.js';
@@ -19,10 +20,12 @@ const HOOK_TIMEOUT_MS = 900_000;
 const SETTLE_TIMEOUT_MS = 90_000;
 const DATA = '/var/lib/postgresql/15/main';
 const KEY = '/postgresql-common/15-main/leader';
+const LEADER_KEY_FILE = `${DATA}.quorate/check-leader-key`;
 const FILE = '/etc/patroni/config.yml';
 const CTL = `patronictl -c ${FILE}`;
 const SLOTS = `${PSQL} -c 'select slot_name from pg_replication_slots order by 1'`;
 const [RESTORE = 'false'] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
+const [LOST_HOST = 'false'] = /^patronictl .*\nsleep [^`]*/m.exec(readText(GUIDE)) ?? [];
 const READ_KEY = `etcdctl get ${KEY} -w fields`;
 const HAS_PERMANENT_KEY = `${READ_KEY} | tr -d '\\n' | grep '"Value" : "ts01""Lease" : 0'`;
 /** Kills the command when the monitor has started beside Patroni. */
@@ -211,6 +214,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     const processes = await postmasters();
     await rollBackFirstHost();
     expect([await postmasters(), await leader.run(`${CTL} show-config`)]).to.deep.equal([processes, dynamic]);
+    await leader.run(`test ! -e ${LEADER_KEY_FILE}`);
   });
 
   it('get a permanent leader key when Patroni stops after the command was killed', async () => {
@@ -244,7 +248,7 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await write();
     const promoted = await primaries();
     await leader.powerOn();
-    await leader.until(`journalctl -b -u quorate-postgres | grep "Patroni's leader is ts0[23]"`);
+    await leader.until(`ts show server | grep "Patroni's leader is ts0[23]"`);
     const withoutKey = `kill -STOP $(systemctl show --value -p MainPID patroni); etcdctl del ${KEY}`;
     await site.host(promoted[0] ?? '').run(withoutKey);
     await leader.until(`journalctl -b -u quorate-postgres | grep 'key is gone'`);
@@ -260,16 +264,27 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await awaitBackends(leader);
   });
 
-  it('return to Patroni by the guide if the first host is lost, and keep one primary when it returns', async () => {
-    const host = site.host('10.0.0.6');
-    await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes`);
-    await leader.powerOff();
-    await host.until(RESTORE);
-    await host.run(`etcdctl del ${KEY}; ${CTL} resume`);
+  it('stop the primary while its host is cut off from etcd, and start it again', async () => {
+    await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes; test -e ${LEADER_KEY_FILE}`);
+    site.partition([leader], site.hosts.slice(1));
+    await leader.until(`ts show server | grep 'could be a second primary'; ! pgrep -x postgres`);
+    site.heal();
+    await write();
+    expect(await primaries()).to.deep.equal(['10.0.0.5']);
+  });
+
+  it('return to Patroni by the guide if the first host is cut off, and keep one primary when it returns', async () => {
+    site.partition([leader], site.hosts.slice(1));
+    // The other members of etcd may have to elect a leader first.
+    await site.host('10.0.0.6').until('etcdctl endpoint health');
+    await site.host('10.0.0.6').run(LOST_HOST);
+    await leader.run('! pgrep -x postgres');
     await write();
     const promoted = await primaries();
-    await leader.powerOn();
-    await leader.until(`journalctl -b -u quorate-postgres | grep 'has been rolled back'; systemctl is-active quorated`);
+    site.heal();
+    await leader.until(`ts show server | grep 'has been rolled back'`);
+    await leader.reboot();
+    await leader.until(`ts show server | grep 'has been rolled back'`);
     expect([promoted.length, await primaries()]).to.deep.equal([1, promoted]);
     await leader.run('! pgrep -x postgres');
   });

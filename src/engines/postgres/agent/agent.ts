@@ -16,6 +16,7 @@ import { runJob } from './jobs/run-job.js';
 import { otherCluster, loginAdvice } from './maintenance/adoption.js';
 import { Archiving } from './maintenance/archiving.js';
 import { DiskCheck } from './maintenance/disk-check.js';
+import { LeaderKey } from './maintenance/leader-key.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
@@ -62,6 +63,7 @@ export class Agent {
   readonly #disks: DiskCheck;
   readonly #fitness: Fitness;
   readonly #guard: LeaseGuard;
+  readonly #leaderKey: LeaderKey;
   readonly #reconciler: Reconciler;
   readonly #parameters: ServerParameters;
   readonly #listing: Listing;
@@ -124,12 +126,14 @@ export class Agent {
     };
     const leaseMs = (): number => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0;
     this.#disks = new DiskCheck({ site, leaseMs });
+    this.#leaderKey = new LeaderKey(context);
     const watchdog = new Watchdog({
       ...context,
       disks: this.#disks,
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit || this.#fitness.isUnfit(),
+      mayStart: () => !this.#leaderKey.isInDoubt(),
     });
     this.#context = context;
     this.#watchdog = watchdog;
@@ -152,9 +156,10 @@ export class Agent {
   #startLoops(): void {
     const [context, watchdog, { postmaster }] = [this.#context, this.#watchdog, this.#context];
     void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.check());
+    void this.#repeat(RECONCILE_INTERVAL_MS, () => this.#leaderKey.reconcile(watchdog.facts));
     // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
-      this.#lastContactAtMs === null ? undefined : this.#reconciler.run(),
+      this.#lastContactAtMs === null || this.#leaderKey.isInDoubt() ? undefined : this.#reconciler.run(),
     );
     void this.#repeat(RECONCILE_INTERVAL_MS, async () => {
       if (watchdog.facts === null || postmaster.isRestarting || this.#lastContactAtMs === null) return;
@@ -202,6 +207,7 @@ export class Agent {
   close(): void {
     this.#isClosed = true;
     this.#guard.close();
+    this.#leaderKey.close();
     this.#context.rejoin.close();
     this.#context.sessions.close();
   }
@@ -302,6 +308,7 @@ export class Agent {
       await pause(site.timers, 10);
     }
     await this.#change(async () => (isAdopted(site) ? release(this.#context, mayUnfence, leftMs) : undefined));
+    await this.#leaderKey.forget();
   }
 
   #onStatusRequest(group: GroupNote | null): AgentStatus {
@@ -363,6 +370,8 @@ export class Agent {
   #problem(): Problem | null {
     const { site, postmaster, rejoin } = this.#context;
     const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
+    const unconfirmed = this.#leaderKey.problem();
+    if (unconfirmed !== null) return unconfirmed;
     if (overwriteOf(site) !== null)
       return notReady('ts restore --delta has its files. If that restore has ended, it is cloned within two minutes');
     if (rejoin.isDataUnavailable())

@@ -3,10 +3,11 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { restore, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { remove, restore, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
 import { asUser, become } from '../../../platform/users.js';
 import { namesIn } from '../agent/clone/clone-directory.js';
 import { isAdopted } from '../agent/rejoin/copy-data.js';
+import { leaderKeyFile } from '../agent/server/files.js';
 import { SERVER_PROGRAMS, worksIn } from '../agent/server/processes.js';
 import { readPidFile, standbySignal } from '../host/data-directory.js';
 import { environmentFile, serverEnvironment, type Environment } from '../host/environment.js';
@@ -25,7 +26,14 @@ export function workDirSteps(local: Local): readonly Step[] {
   };
   const step = { text: `create ${workDir}`, apply: () => mkdir(workDir, { mode: 0o700 }), undo };
   const variables = isStartedByAgent(local) ? serverEnvironment(local, owner.uid) : {};
-  return stepsAs(owner, () => [...(existsSync(workDir) ? [] : [step]), ...environmentSteps(local, variables)]);
+  // An earlier takeover may have been abandoned. The agent would stop the server for lack of that leader key.
+  const leftover = leaderKeyFile(local);
+  const removal = { text: `remove ${leftover}`, apply: () => remove(leftover), undo: () => Promise.resolve() };
+  return stepsAs(owner, () => [
+    ...(existsSync(workDir) ? [] : [step]),
+    ...(existsSync(leftover) ? [removal] : []),
+    ...environmentSteps(local, variables),
+  ]);
 }
 
 /** Whether the agent will start the server as its own child, rather than through the server's unit. */

@@ -3,14 +3,14 @@
 
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { remove, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
+import { remove, stepsAs, type Step } from '../../../platform/files/steps.js';
 import { dropInPath, dropInSteps, unitsNamed, unitWord, type Unit } from '../../../platform/processes/systemd-units.js';
 import { pollUntil, systemTimers } from '../../../platform/timers.js';
 import type { Predecessor } from '../../contract/setup.js';
-import { patroniMarker } from '../agent/server/files.js';
+import { leaderKeyFile, replaceFile } from '../agent/server/files.js';
 import { SLOT_PREFIX } from '../host/site.js';
-import { AGENT_UNIT } from './agent-access.js';
-import { runProgram } from './installations.js';
+import { AGENT_UNIT, dropInText } from './agent-access.js';
+import { asOwner, runProgram } from './installations.js';
 import { withSession } from './local.js';
 import { leaderKeyCommand, listMembers, patronictl, readDynamic, type Dynamic, type Member } from './patroni-member.js';
 import { isOn } from './patroni-file.js';
@@ -109,25 +109,25 @@ const KEEPER_NAME = '50-setup-leader-key.conf';
 /**
  * For the leader. If the command is killed, its Patroni may stop later, or not return from a reboot, and the key would
  * expire. So systemd makes the key permanent when Patroni stops.
- *
- * Until a standby has joined, this host needs no other's vote, and only the key shows whether Patroni's other members
- * have a new primary. So systemd also checks the key, and makes it permanent, before the agent can start the server.
  */
 export async function keeperSteps(member: Member): Promise<readonly Step[]> {
-  const { local, unit } = member;
-  const marker = patroniMarker(local);
-  const command = (await leaderKeyCommand(member, 'keep')).map(unitWord).join(' ');
-  const ofPatroni = `# Exists until ts setup has finished.\n[Service]\nExecStopPost=-+/usr/bin/env ${command}\n`;
-  const steps = dropInSteps(unit.name, KEEPER_NAME, ofPatroni);
-  if ((await listMembers(member)).length === 1) return steps;
-  const ofAgent = `# Has no effect once the agent has removed ${marker}.
-[Service]
-ExecStartPre=+/bin/sh -c 'test ! -e "$$0" || exec "$$@"' ${unitWord(marker)} ${command}
-`;
+  const command = asOwner(await leaderKeyCommand(member, 'keep'), member.local.owner);
+  const text = `# Exists until ts setup has finished.\n[Service]\nExecStopPost=-+/usr/bin/env ${command.map(unitWord).join(' ')}\n`;
+  return dropInSteps(member.unit.name, KEEPER_NAME, text);
+}
+
+/** For a leader with standbys. See agent/maintenance/leader-key.ts. */
+export async function watcherSteps(member: Member): Promise<readonly Step[]> {
+  const [path, command] = [leaderKeyFile(member.local), await leaderKeyCommand(member, 'watch')];
+  const step = {
+    text: `create ${path}: until a standby has joined, PostgreSQL runs only while etcd confirms Patroni's leader key`,
+    apply: () => replaceFile(path, command.join('\n')),
+    undo: () => remove(path),
+  };
+  const access = dropInText([], command);
   return [
-    ...steps,
-    ...stepsAs(local.owner, () => writeSteps({ path: marker, text: '', mode: 0o600 })),
-    ...dropInSteps(AGENT_UNIT, KEEPER_NAME, ofAgent),
+    ...stepsAs(member.local.owner, () => [step]),
+    ...(access === null ? [] : dropInSteps(AGENT_UNIT, KEEPER_NAME, access)),
   ];
 }
 
@@ -143,7 +143,7 @@ export function retirementOf(member: Member): Predecessor['retirement'] {
     await runProgram(['systemctl', 'stop', name]);
     const keeper = dropInPath(name, KEEPER_NAME);
     // systemd does not report whether its attempt has failed.
-    if (existsSync(keeper)) await runProgram(await leaderKeyCommand(member, 'keep'));
+    if (existsSync(keeper)) await runProgram(await leaderKeyCommand(member, 'keep'), member.local.owner);
     await remove(keeper);
     if (ownsAllSlots(readDynamic(member))) await withSession(member.local, (session) => session.query(DROP_COPIES));
     await runProgram(['systemctl', 'disable', name]);

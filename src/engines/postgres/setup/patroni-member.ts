@@ -11,8 +11,7 @@ import { parseJson } from '../../../platform/json.js';
 import { unitsNamed, type Unit } from '../../../platform/processes/systemd-units.js';
 import { asUser } from '../../../platform/users.js';
 import { refusal } from '../../contract/setup.js';
-import { patroniMarker } from '../agent/server/files.js';
-import { asOwner, runProgram } from './installations.js';
+import { runProgram } from './installations.js';
 import type { Local } from './local.js';
 import { isPatroniFile, readPatroniFile, type PatroniFile } from './patroni-file.js';
 
@@ -78,10 +77,10 @@ function patronictlOf({ unit }: Member): string {
   return program === undefined ? 'patronictl' : join(dirname(program), 'patronictl');
 }
 
-/** The command line of bin/quorate-leader-key, with Patroni's interpreter and as the server's user. */
-export async function leaderKeyCommand(member: Member, action: 'read' | 'keep'): Promise<readonly string[]> {
+/** The command line of bin/quorate-leader-key, with Patroni's interpreter. Run it as the server's user. */
+export async function leaderKeyCommand(member: Member, action: 'read' | 'keep' | 'watch'): Promise<readonly string[]> {
   const script = await runProgram(['sh', '-c', 'head -c 200 "$(command -v "$0")"', patronictlOf(member)]);
-  const interpreter = /^#! *(.*python.*)/.exec(script)?.[1]?.trim().split(/ +/) ?? ['python3'];
+  const interpreter = /^#! *(.*python.*)/.exec(script)?.[1]?.trim().split(/ +/) ?? ['/usr/bin/env', 'python3'];
   const program = fileURLToPath(packageFile('bin/quorate-leader-key'));
-  return asOwner([...interpreter, program, member.file.path, action, patroniMarker(member.local)], member.local.owner);
+  return [...interpreter, program, member.file.path, action];
 }

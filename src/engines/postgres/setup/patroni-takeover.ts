@@ -26,6 +26,7 @@ import {
   pauseSteps,
   retirementOf,
   vipManagers,
+  watcherSteps,
 } from './patroni-hold.js';
 import { dynamicFileOf, leaderKeyCommand, listMembers, readDynamic, type Member } from './patroni-member.js';
 import { isOn, type PatroniFile } from './patroni-file.js';
@@ -56,7 +57,7 @@ export async function planLeader(member: Member, request: MasterRequest) {
       'Quorate does not support standby clusters. Promote it first, or leave it to Patroni.',
     );
   }
-  await requireLeadership(member);
+  const members = await requireLeadership(member);
   await requireReplaceable(member, request);
   const plan = await planPrimary(besidePatroni(member), request);
   const isSynchronous = isOn(dynamic['synchronous_mode']);
@@ -69,7 +70,8 @@ export async function planLeader(member: Member, request: MasterRequest) {
   const mayContinue = isSynchronous && !isOn(dynamic['synchronous_mode_strict']);
   const groupKeys = { ...plan.groupKeys, ...(mayContinue && { 'postgres.when_alone': 'continue' }) };
   const checks = [...(plan.checks ?? []), ...(await clusterChecks(member))];
-  const steps = [holdStep(member), ...plan.steps, ...(await keeperSteps(member))];
+  const watcher = members.length === 1 ? [] : await watcherSteps(member);
+  const steps = [holdStep(member), ...plan.steps, ...(await keeperSteps(member)), ...watcher];
   return { ...withHandOver(member, { ...plan, checks, steps }), groupKeys };
 }
 
@@ -131,7 +133,8 @@ function withHandOver(member: Member, plan: Preparation): Preparation {
   };
 }
 
-async function requireLeadership(member: Member): Promise<void> {
+/** Returns all members. */
+async function requireLeadership(member: Member): ReturnType<typeof listMembers> {
   const { path, values } = member.file;
   if (isHeld(member) && !isRunning(member.local)) {
     throw refusal(
@@ -161,6 +164,7 @@ async function requireLeadership(member: Member): Promise<void> {
       "Switch over to another member with patronictl, and run this command on that member's host.",
     );
   }
+  return members;
 }
 
 /** Patroni passes some settings on the command line, where they override ALTER SYSTEM. The agent does not. */
@@ -181,7 +185,7 @@ async function requireReplaceable(member: Member, request: MasterRequest | Repli
       `Set KillMode=process with systemctl edit ${unit.name}, and repeat the command.`,
     );
   }
-  await runProgram(await leaderKeyCommand(member, 'read')).catch((error: unknown) => {
+  await runProgram(await leaderKeyCommand(member, 'read'), local.owner).catch((error: unknown) => {
     const reason = errorMessage(error).split('\n').at(-1);
     throw refusal(`cannot use Patroni's library to keep its leader key from expiring: ${reason}`, byHand(file));
   });

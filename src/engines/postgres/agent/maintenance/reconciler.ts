@@ -2,7 +2,6 @@
 
 import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import { remove } from '../../../../platform/files/steps.js';
 import type { Problem } from '../../agent-link/protocol.js';
 import { queryServer } from '../../host/connect.js';
 import { missingRole } from '../../host/role.js';
@@ -13,7 +12,7 @@ import { trustRules } from '../../host/trust-rules.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal, passwordOf } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
-import { patroniMarker, setOffline } from '../server/files.js';
+import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/local-wal.js';
 import { dropFormerSlot, hasOperatorsLink } from './adopted-standby.js';
 import { adopt } from './adoption.js';
@@ -93,7 +92,7 @@ export class Reconciler {
   }
 
   async run(): Promise<void> {
-    const { site, postmaster, sessions, rejoin, watchdog, changer, group } = this.#options;
+    const { site, postmaster, sessions, rejoin, watchdog, changer } = this.#options;
     if (rejoin.isDataUnavailable()) return void (this.problem = null);
     if (!isAdopted(site)) {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
@@ -104,8 +103,6 @@ export class Reconciler {
     if (watchdog.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
     const change = changer();
     const facts = await sessions.facts();
-    if (facts.standbys.some(({ name }) => group().servers.some((server) => server === name)))
-      await remove(patroniMarker(site));
     await this.#verify(facts);
     const walEnd = facts.is_standby ? null : facts.wal_end;
     // Failures are deferred: the first step fails on a full disk, the second until the settings are in effect.

@@ -20,6 +20,8 @@ export interface WatchdogOptions extends AgentContext {
   readonly isGroupKnown: () => boolean;
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
+  /** Whether a server that is down may be started. */
+  readonly mayStart: () => boolean;
   readonly disks: DiskCheck;
 }
 
@@ -65,7 +67,7 @@ export class Watchdog {
       this.facts = null;
       this.#options.disks.note(null);
       this.loginFailure = null;
-      if (isOurs) await postmaster.revive();
+      if (isOurs && this.#options.mayStart()) await postmaster.revive();
       return;
     }
     await this.#stuckStart.check(running);

@@ -39,8 +39,11 @@ export function invitedIdFile({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'invited-system-id');
 }
 
-/** Exists from the takeover of Patroni's leader until another server of the group replicates. See setup/patroni-hold.ts. */
-export function patroniMarker({ workDir }: Pick<Site, 'workDir'>): string {
+/**
+ * Exists from the takeover of Patroni's leader until another server of the group replicates. It has the command that
+ * watches Patroni's leader key, with one word on each line.
+ */
+export function leaderKeyFile({ workDir }: Pick<Site, 'workDir'>): string {
   return join(workDir, 'check-leader-key');
 }
 
