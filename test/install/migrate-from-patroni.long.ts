@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { readText } from '../kit/source/source-tree.js';
 import { advised } from '../kit/suggested-commands.js';
 import { waitFor } from '../kit/wait-for.js';
 import { builtPackage } from './built-package.js';
@@ -10,11 +9,12 @@ import { backendsOf, commitsDuring, HAPROXY_PORT, openPatroniSite, PSQL, type Pa
 import { asTyped, type InstallSite } from './site.js';
 
 const GUIDE = 'docs/start/coming-from-patroni.md';
-const [INSTALL, FIRST, OTHERS, BACK] = [
+const [INSTALL, FIRST, OTHERS, BACK, LOST] = [
   `${GUIDE}#1. Install Quorate`,
   `${GUIDE}#2. Take over on the leader's host`,
   `${GUIDE}#3. Join the other hosts`,
   `${GUIDE}#Rolling back`,
+  `${GUIDE}#If the first host is lost`,
 ] as const;
 const HOOK_TIMEOUT_MS = 900_000;
 const SETTLE_TIMEOUT_MS = 90_000;
@@ -25,11 +25,12 @@ const FILE = '/etc/patroni/config.yml';
 const CTL = `patronictl -c ${FILE}`;
 const SLOTS = `${PSQL} -c 'select slot_name from pg_replication_slots order by 1'`;
 const [RESTORE = 'false'] = /^patronictl .*edit-config.*/m.exec(guideSteps(BACK, [])[0]?.script ?? '') ?? [];
-const [LOST_HOST = 'false'] = /^patronictl .*\nsleep [^`]*/m.exec(readText(GUIDE)) ?? [];
 const READ_KEY = `etcdctl get ${KEY} -w fields`;
 const HAS_PERMANENT_KEY = `${READ_KEY} | tr -d '\\n' | grep '"Value" : "ts01""Lease" : 0'`;
+const DELETE_KEY = `python3 /usr/lib/quorate/bin/quorate-leader-key ${FILE} delete`;
+const SET_UP = `apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes`;
 /** Kills the command when the monitor has started beside Patroni. */
-const KILLED_SETUP = `apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes & command=$!
+const KILLED_SETUP = `${SET_UP} & command=$!
   until systemctl is-active --quiet quorated; do kill -0 $command; sleep 0.05; done; kill -KILL $command`;
 const IN_CHARGE = 'curl -fso /dev/null 10.0.0.5:8379/primary';
 const DIAGNOSIS = `set +e; ts show server; journalctl -u 'quorate*' -u 'patroni*' -u 'vip*' -o short-precise -n 70 | cut -c8-330
@@ -102,6 +103,30 @@ describe('three stock Debian hosts that stay with Patroni', function () {
 
   async function rollBackFirstHost(): Promise<void> {
     for (const { script } of guideSteps(BACK, [])) await leader.run(script);
+    await awaitBackends(leader);
+  }
+
+  /** The host returns when Patroni has a new primary. */
+  async function loseFirstHost(): Promise<void> {
+    site.partition([leader], site.hosts.slice(1));
+    // The other members of etcd may have to elect a leader first.
+    await site.host('10.0.0.6').until('etcdctl endpoint health');
+    await site.follow(LOST, undefined, { hasDowntime: true });
+    await leader.run(`! { ${PSQL} -c 'select pg_is_in_recovery()'; } | grep -x f`);
+    await write();
+    site.heal();
+  }
+
+  /** To Patroni, and then to the role of the leader. */
+  async function returnFirstHost(): Promise<void> {
+    const other = site.host('10.0.0.6');
+    await leader.run(`apt-get purge -y quorate; systemctl enable --now patroni; ${RESTORE} -s pause=null`);
+    await leader.until(`${CTL} reinit --force --wait 15-main ts01 | grep Success`);
+    await other.until(`${CTL} list | grep 'ts01.*running'`);
+    // Only a synchronous standby can take over.
+    await other.run(`${CTL} edit-config --force -s synchronous_mode=false`);
+    await leader.until(`${CTL} switchover --force --candidate ts01 | grep Success`);
+    await other.run(`${CTL} edit-config --force -s synchronous_mode=true`);
     await awaitBackends(leader);
   }
 
@@ -254,19 +279,14 @@ describe('three stock Debian hosts that stay with Patroni', function () {
     await leader.until(`journalctl -b -u quorate-postgres | grep 'key is gone'`);
     await site.host(promoted[0] ?? '').run('kill -CONT $(systemctl show --value -p MainPID patroni)');
     expect(await primaries()).to.deep.equal(promoted);
-    await leader.run(`apt-get purge -y quorate; systemctl enable --now patroni; ${RESTORE}; ${CTL} resume`);
-    await leader.until(`${CTL} reinit --force --wait 15-main ts01 | grep Success`);
-    await other.until(`${CTL} list | grep 'ts01.*running'`);
-    // Only a synchronous standby can take over.
-    await other.run(`${CTL} edit-config --force -s synchronous_mode=false`);
-    await leader.until(`${CTL} switchover --force --candidate ts01 | grep Success`);
-    await other.run(`${CTL} edit-config --force -s synchronous_mode=true`);
-    await awaitBackends(leader);
+    await returnFirstHost();
   });
 
-  it('stop the primary while its host is cut off from etcd, and start it again', async () => {
-    await leader.run(`apt-get install -y ~/quorate_*.deb; ts setup --from ${FILE} --yes; test -e ${LEADER_KEY_FILE}`);
+  it('acknowledge no commit and stop the primary while its host is cut off, and start it again', async () => {
+    await leader.run(`${SET_UP}; ts status --all | grep 'Until a standby has joined'`);
     site.partition([leader], site.hosts.slice(1));
+    const commit = await leader.attempt(`${PSQL} -c 'create table alone ()'`);
+    expect(commit.output).to.include('terminating connection due to administrator command');
     await leader.until(`ts show server | grep 'could be a second primary'; ! pgrep -x postgres`);
     site.heal();
     await write();
@@ -274,19 +294,23 @@ describe('three stock Debian hosts that stay with Patroni', function () {
   });
 
   it('return to Patroni by the guide if the first host is cut off, and keep one primary when it returns', async () => {
-    site.partition([leader], site.hosts.slice(1));
-    // The other members of etcd may have to elect a leader first.
-    await site.host('10.0.0.6').until('etcdctl endpoint health');
-    await site.host('10.0.0.6').run(LOST_HOST);
-    await leader.run('! pgrep -x postgres');
-    await write();
-    const promoted = await primaries();
-    site.heal();
-    await leader.until(`ts show server | grep 'has been rolled back'`);
-    await leader.reboot();
-    await leader.until(`ts show server | grep 'has been rolled back'`);
-    expect([promoted.length, await primaries()]).to.deep.equal([1, promoted]);
-    await leader.run('! pgrep -x postgres');
+    const early = await site.host('10.0.0.6').attempt(DELETE_KEY);
+    expect(early.output).to.include('Nothing was changed.');
+    await loseFirstHost();
+    await leader.until(`ts show server | grep "Patroni's leader is ts0[23]"; ! pgrep -x postgres`);
+    await returnFirstHost();
+  });
+
+  it('do the same if one standby has joined, and the other was synchronous under Patroni', async () => {
+    const invitation = await leader.run(SET_UP);
+    const joined = (await leader.run(`${PSQL} -c 'show synchronous_standby_names'`)).includes('ts02') ? 7 : 6;
+    await site.host(`10.0.0.${joined}`).run(asTyped('ts join 10.0.0.5', [invitation]));
+    await leader.until(`${PSQL} -c 'show synchronous_standby_names' | grep -Fx 'ANY 1 ("10.0.0.${joined}:5432")'`);
+    site.partition([leader], [site.host(`10.0.0.${13 - joined}`)]);
+    await leader.run(`${PSQL} -c 'create table acknowledged ()'`);
+    await loseFirstHost();
+    await site.host(`10.0.0.${joined}`).run(`${PSQL} -c 'insert into acknowledged default values'`);
+    await leader.until(`ts show server | grep -i quorum; ! { ${PSQL} -c 'create table second ()'; }`);
   });
 });
 
@@ -470,5 +494,11 @@ describe('three stock Debian hosts with two synchronous standbys and vip-manager
     await leader.run('ts switchover');
     await host.until(`ip address | grep ${VIRTUAL}`);
     await leader.until(`! ip address | grep ${VIRTUAL}`);
+  });
+
+  it("delete a leader key in version 2 of etcd's API", async () => {
+    await leader.run(`curl -fsX PUT 127.0.0.1:2379/v2/keys${KEY} -d value=ts01
+      ${TEMPLATE_CTL} edit-config --force -s pause=true -s before_quorate=null; ${DELETE_KEY.replace(FILE, TEMPLATE_FILE)}
+      ! curl -fs 127.0.0.1:2379/v2/keys${KEY}`);
   });
 });

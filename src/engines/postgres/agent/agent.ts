@@ -126,18 +126,19 @@ export class Agent {
     };
     const leaseMs = (): number => group().policy?.leaseMs ?? config.lease?.lengthMs ?? 0;
     this.#disks = new DiskCheck({ site, leaseMs });
-    this.#leaderKey = new LeaderKey(context);
+    const leaderKey = new LeaderKey(context);
     const watchdog = new Watchdog({
       ...context,
       disks: this.#disks,
       isGroupKnown: () => this.#lastContactAtMs !== null,
       lastContactAtMs: () => this.#lastContactAtMs ?? startedAtMs,
       isUnfit: () => this.#reconciler.readiness.isUnfit || this.#fitness.isUnfit(),
-      mayStart: () => !this.#leaderKey.isInDoubt(),
+      mayStart: () => !leaderKey.isInDoubt(),
     });
     this.#context = context;
     this.#watchdog = watchdog;
-    this.#reconciler = new Reconciler({ ...context, watchdog, leaseMs, changer: () => this.#changer() });
+    this.#leaderKey = leaderKey;
+    this.#reconciler = new Reconciler({ ...context, watchdog, leaderKey, leaseMs, changer: () => this.#changer() });
     this.#parameters = new ServerParameters(context);
     this.#fitness = new Fitness(context);
     this.#listing = new Listing(site);
@@ -159,7 +160,7 @@ export class Agent {
     void this.#repeat(RECONCILE_INTERVAL_MS, () => this.#leaderKey.reconcile(watchdog.facts));
     // Only the monitor knows the current members.
     void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
-      this.#lastContactAtMs === null || this.#leaderKey.isInDoubt() ? undefined : this.#reconciler.run(),
+      this.#lastContactAtMs === null ? undefined : this.#reconciler.run(),
     );
     void this.#repeat(RECONCILE_INTERVAL_MS, async () => {
       if (watchdog.facts === null || postmaster.isRestarting || this.#lastContactAtMs === null) return;
@@ -308,7 +309,7 @@ export class Agent {
       await pause(site.timers, 10);
     }
     await this.#change(async () => (isAdopted(site) ? release(this.#context, mayUnfence, leftMs) : undefined));
-    await this.#leaderKey.forget();
+    await this.#leaderKey.untie();
   }
 
   #onStatusRequest(group: GroupNote | null): AgentStatus {
@@ -355,6 +356,7 @@ export class Agent {
       ...this.#fitness.concerns(),
       ...(unlisted === null ? [] : [unlisted]),
       ...this.#parameters.concerns,
+      ...this.#leaderKey.concerns(),
     ];
     const { site, postmaster } = this.#context;
     const hasStandbySignal = existsSync(standbySignal(site));

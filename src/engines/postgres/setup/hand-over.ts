@@ -26,14 +26,17 @@ export function workDirSteps(local: Local): readonly Step[] {
   };
   const step = { text: `create ${workDir}`, apply: () => mkdir(workDir, { mode: 0o700 }), undo };
   const variables = isStartedByAgent(local) ? serverEnvironment(local, owner.uid) : {};
-  // An earlier takeover may have been abandoned. The agent would stop the server for lack of that leader key.
-  const leftover = leaderKeyFile(local);
-  const removal = { text: `remove ${leftover}`, apply: () => remove(leftover), undo: () => Promise.resolve() };
-  return stepsAs(owner, () => [
-    ...(existsSync(workDir) ? [] : [step]),
-    ...(existsSync(leftover) ? [removal] : []),
-    ...environmentSteps(local, variables),
-  ]);
+  return [
+    ...(local.isLeavingPatroni === true ? [] : untieSteps(local)),
+    ...stepsAs(owner, () => [...(existsSync(workDir) ? [] : [step]), ...environmentSteps(local, variables)]),
+  ];
+}
+
+/** After an abandoned takeover from Patroni, the agent would stop the server for lack of that leader key. */
+export function untieSteps(local: Local): readonly Step[] {
+  const path = leaderKeyFile(local);
+  const step = { text: `remove ${path}`, apply: () => remove(path), undo: () => Promise.resolve() };
+  return stepsAs(local.owner, () => (existsSync(path) ? [step] : []));
 }
 
 /** Whether the agent will start the server as its own child, rather than through the server's unit. */

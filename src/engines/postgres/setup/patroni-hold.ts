@@ -3,11 +3,11 @@
 
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { remove, stepsAs, type Step } from '../../../platform/files/steps.js';
+import { remove, stepsAs, writeSteps, type Step } from '../../../platform/files/steps.js';
 import { dropInPath, dropInSteps, unitsNamed, unitWord, type Unit } from '../../../platform/processes/systemd-units.js';
 import { pollUntil, systemTimers } from '../../../platform/timers.js';
 import type { Predecessor } from '../../contract/setup.js';
-import { leaderKeyFile, replaceFile } from '../agent/server/files.js';
+import { leaderKeyFile } from '../agent/server/files.js';
 import { SLOT_PREFIX } from '../host/site.js';
 import { AGENT_UNIT, dropInText } from './agent-access.js';
 import { asOwner, runProgram } from './installations.js';
@@ -108,26 +108,18 @@ const KEEPER_NAME = '50-setup-leader-key.conf';
 
 /**
  * For the leader. If the command is killed, its Patroni may stop later, or not return from a reboot, and the key would
- * expire. So systemd makes the key permanent when Patroni stops.
+ * expire. So systemd makes the key permanent when Patroni stops. The agent watches the key: see leader-key.ts.
  */
 export async function keeperSteps(member: Member): Promise<readonly Step[]> {
-  const command = asOwner(await leaderKeyCommand(member, 'keep'), member.local.owner);
-  const text = `# Exists until ts setup has finished.\n[Service]\nExecStopPost=-+/usr/bin/env ${command.map(unitWord).join(' ')}\n`;
-  return dropInSteps(member.unit.name, KEEPER_NAME, text);
-}
-
-/** For a leader with standbys. See agent/maintenance/leader-key.ts. */
-export async function watcherSteps(member: Member): Promise<readonly Step[]> {
-  const [path, command] = [leaderKeyFile(member.local), await leaderKeyCommand(member, 'watch')];
-  const step = {
-    text: `create ${path}: until a standby has joined, PostgreSQL runs only while etcd confirms Patroni's leader key`,
-    apply: () => replaceFile(path, command.join('\n')),
-    undo: () => remove(path),
-  };
-  const access = dropInText([], command);
+  const { local, unit } = member;
+  const keep = asOwner(await leaderKeyCommand(member, 'keep'), local.owner).map(unitWord);
+  const ofPatroni = `# Exists until ts setup has finished.\n[Service]\nExecStopPost=-+/usr/bin/env ${keep.join(' ')}\n`;
+  const watch = await leaderKeyCommand(member, 'watch');
+  const ofAgent = dropInText([], watch);
   return [
-    ...stepsAs(member.local.owner, () => [step]),
-    ...(access === null ? [] : dropInSteps(AGENT_UNIT, KEEPER_NAME, access)),
+    ...dropInSteps(unit.name, KEEPER_NAME, ofPatroni),
+    ...(ofAgent === null ? [] : dropInSteps(AGENT_UNIT, KEEPER_NAME, ofAgent)),
+    ...stepsAs(local.owner, () => writeSteps({ path: leaderKeyFile(local), text: watch.join('\n'), mode: 0o600 })),
   ];
 }
 

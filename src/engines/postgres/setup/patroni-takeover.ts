@@ -13,7 +13,7 @@ import {
 } from '../../contract/setup.js';
 import type { PostgresGroup } from '../host/keys.js';
 import { firstValue } from '../sql/session.js';
-import { isRunning } from './hand-over.js';
+import { isRunning, untieSteps } from './hand-over.js';
 import { planPrimary, planStandby } from './in-place.js';
 import { runProgram } from './installations.js';
 import { placeOf, withSession, type Local } from './local.js';
@@ -26,7 +26,6 @@ import {
   pauseSteps,
   retirementOf,
   vipManagers,
-  watcherSteps,
 } from './patroni-hold.js';
 import { dynamicFileOf, leaderKeyCommand, listMembers, readDynamic, type Member } from './patroni-member.js';
 import { isOn, type PatroniFile } from './patroni-file.js';
@@ -57,7 +56,7 @@ export async function planLeader(member: Member, request: MasterRequest) {
       'Quorate does not support standby clusters. Promote it first, or leave it to Patroni.',
     );
   }
-  const members = await requireLeadership(member);
+  await requireLeadership(member);
   await requireReplaceable(member, request);
   const plan = await planPrimary(besidePatroni(member), request);
   const isSynchronous = isOn(dynamic['synchronous_mode']);
@@ -70,8 +69,7 @@ export async function planLeader(member: Member, request: MasterRequest) {
   const mayContinue = isSynchronous && !isOn(dynamic['synchronous_mode_strict']);
   const groupKeys = { ...plan.groupKeys, ...(mayContinue && { 'postgres.when_alone': 'continue' }) };
   const checks = [...(plan.checks ?? []), ...(await clusterChecks(member))];
-  const watcher = members.length === 1 ? [] : await watcherSteps(member);
-  const steps = [holdStep(member), ...plan.steps, ...(await keeperSteps(member)), ...watcher];
+  const steps = [holdStep(member), ...plan.steps, ...(await keeperSteps(member))];
   return { ...withHandOver(member, { ...plan, checks, steps }), groupKeys };
 }
 
@@ -87,7 +85,7 @@ export async function planFollower(member: Member, request: ReplicaRequest): Pro
   }
   await requireReplaceable(member, request);
   const plan = await planStandby(besidePatroni(member), request);
-  return withHandOver(member, { ...plan, steps: [...pauseSteps(member), ...plan.steps] });
+  return withHandOver(member, { ...plan, steps: [...pauseSteps(member), ...untieSteps(member.local), ...plan.steps] });
 }
 
 /** The settings of a group that stand for Patroni's tags. */
@@ -133,8 +131,7 @@ function withHandOver(member: Member, plan: Preparation): Preparation {
   };
 }
 
-/** Returns all members. */
-async function requireLeadership(member: Member): ReturnType<typeof listMembers> {
+async function requireLeadership(member: Member): Promise<void> {
   const { path, values } = member.file;
   if (isHeld(member) && !isRunning(member.local)) {
     throw refusal(
@@ -164,7 +161,6 @@ async function requireLeadership(member: Member): ReturnType<typeof listMembers>
       "Switch over to another member with patronictl, and run this command on that member's host.",
     );
   }
-  return members;
 }
 
 /** Patroni passes some settings on the command line, where they override ALTER SYSTEM. The agent does not. */
@@ -240,6 +236,7 @@ function clusterChecks(member: Member): Promise<readonly string[]> {
     const slots = firstValue(await session.query(LOGICAL_SLOTS));
     const isApplied = firstValue(await session.query('show synchronous_commit')) === 'remote_apply';
     return [
+      "Check: until a standby has joined, the server is stopped if etcd has not confirmed Patroni's leader key for 30 s.",
       slots !== null &&
         `Check: the logical slots ${slots} will not follow a failover. See docs/reference/postgres.md#slots-of-other-programs`,
       isApplied &&

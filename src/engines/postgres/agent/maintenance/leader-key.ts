@@ -2,6 +2,7 @@
 // vote, and only the key shows whether Patroni's other members may have a new primary.
 
 import { existsSync } from 'node:fs';
+import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { readOrEmpty } from '../../../../platform/files/optional-file.js';
 import { remove } from '../../../../platform/files/steps.js';
@@ -12,7 +13,7 @@ import { leaderKeyFile } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import type { AgentContext } from './context.js';
 
-/** Patroni's default `ttl`. The way back in docs/start/coming-from-patroni.md waits twice as long. */
+/** Patroni's default `ttl`. Must match bin/quorate-leader-key. */
 const CONFIRMATION_MS = 30_000;
 
 export class LeaderKey {
@@ -29,22 +30,32 @@ export class LeaderKey {
     this.#startedAtMs = context.site.timers.nowMs();
   }
 
+  isTied(): boolean {
+    return existsSync(leaderKeyFile(this.#context.site));
+  }
+
   /** Whether the server must be neither adopted nor started. */
   isInDoubt(): boolean {
-    return existsSync(leaderKeyFile(this.#context.site)) && (this.#confirmedAtMs === null || this.#isOverdue());
+    return this.isTied() && (this.#confirmedAtMs === null || this.#isOverdue());
   }
 
   problem(): Problem | null {
     if (!this.isInDoubt() || (this.#failure === null && !this.#isOverdue())) return null;
-    const detail = `it could be a second primary, because Patroni's leader key is not confirmed: ${this.#failure ?? 'etcd does not answer'}. To return it to Patroni, see docs/start/coming-from-patroni.md#rolling-back. If no other member of Patroni is left, delete ${leaderKeyFile(this.#context.site)}`;
+    const detail = `it could be a second primary, because Patroni's leader key is not confirmed: ${this.#failure ?? 'etcd does not answer'}. To return it to Patroni, see docs/start/coming-from-patroni.md#rolling-back. ${this.#wayOut()}`;
     return { fault: 'not-ready', detail };
+  }
+
+  concerns(): readonly Concern[] {
+    const text = `Until a standby has joined, ${this.#context.site.server} runs only while etcd confirms Patroni's leader key. ${this.#wayOut()}`;
+    return this.isTied() ? [{ word: null, text, isNotice: true }] : [];
   }
 
   /** Keeps the watcher running while the key matters, and stops the server once a confirmation is overdue. */
   async reconcile(facts: Facts | null): Promise<void> {
     const { site, log, postmaster, group } = this.#context;
     const hasJoined = facts?.standbys.some(({ name }) => group().servers.some((server) => server === name)) === true;
-    if (hasJoined || !existsSync(leaderKeyFile(site))) return this.forget();
+    if (hasJoined) await this.untie();
+    if (!this.isTied()) return this.close();
     if (this.#watcher === null) void this.#watch();
     if (!this.#isOverdue() || !isAdopted(site) || postmaster.running() === null) return;
     log.warn({ server: site.server }, "Patroni's leader key is not confirmed: stopping the server");
@@ -52,14 +63,17 @@ export class LeaderKey {
     postmaster.release();
   }
 
-  /** Ends the tie for good. */
-  forget(): Promise<void> {
+  untie(): Promise<void> {
     this.close();
     return remove(leaderKeyFile(this.#context.site));
   }
 
   close(): void {
     this.#watcher?.abort();
+  }
+
+  #wayOut(): string {
+    return `If no other member of Patroni is left, delete ${leaderKeyFile(this.#context.site)}`;
   }
 
   #isOverdue(): boolean {
@@ -69,7 +83,9 @@ export class LeaderKey {
   async #watch(): Promise<void> {
     const { site, log } = this.#context;
     const { signal } = (this.#watcher = new AbortController());
-    const onLine = (): void => {
+    const onLine = (line: string): void => {
+      if (line === 'replaced') this.#confirmedAtMs = Number.NEGATIVE_INFINITY;
+      if (line !== 'confirmed') return;
       this.#confirmedAtMs = site.timers.nowMs();
       this.#failure = null;
     };

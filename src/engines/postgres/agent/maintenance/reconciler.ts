@@ -18,6 +18,7 @@ import { dropFormerSlot, hasOperatorsLink } from './adopted-standby.js';
 import { adopt } from './adoption.js';
 import { countHosts, type AgentContext } from './context.js';
 import { advanceUnusedCopies, configureSynchronization, noteMastersSlots } from './foreign-slots.js';
+import type { LeaderKey } from './leader-key.js';
 import { readinessOf, type Readiness } from './readiness.js';
 import { repairReplication, type Following } from './replication.js';
 import { reconcileSlots } from './slots.js';
@@ -26,6 +27,7 @@ import type { Watchdog } from './watchdog.js';
 
 export interface ReconcilerOptions extends AgentContext {
   readonly watchdog: Watchdog;
+  readonly leaderKey: LeaderKey;
   readonly leaseMs: () => number;
   /** Returns a function that applies a change, unless the monitor has sent a command since this call. */
   readonly changer: () => Following['change'];
@@ -92,7 +94,8 @@ export class Reconciler {
   }
 
   async run(): Promise<void> {
-    const { site, postmaster, sessions, rejoin, watchdog, changer } = this.#options;
+    const { site, postmaster, sessions, rejoin, watchdog, leaderKey, changer } = this.#options;
+    if (leaderKey.isInDoubt()) return;
     if (rejoin.isDataUnavailable()) return void (this.problem = null);
     if (!isAdopted(site)) {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
@@ -258,11 +261,12 @@ export class Reconciler {
   }
 
   async #reconcileSync(facts: Facts, change: Following['change']): Promise<void> {
-    const { site, log, sessions, writes, watchdog } = this.#options;
+    const { site, log, sessions, writes, watchdog, leaderKey } = this.#options;
     // The watchdog may not have seen a standby that has just changed its name, which would count as silent.
     watchdog.standbys.note(facts, site.timers.nowMs());
     const awaited = [...syncCandidates(this.#options), ...inheritedNames(this.#options, facts)];
-    const isLongAlone = this.#isLongWithout(awaited, site.settings.acknowledgements);
+    // The lease of a lone host does not show that it is not cut off, and Patroni would promote a standby without its commits.
+    const isLongAlone = !leaderKey.isTied() && this.#isLongWithout(awaited, site.settings.acknowledgements);
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));
