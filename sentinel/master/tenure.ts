@@ -19,7 +19,9 @@ const REPLICATED_MS = 1000;
 /** The local monitor abandons a master that keeps failing, provided that another server would do better. */
 export function evaluateTenure(state: State): void {
   const [{ tenure }, master] = [state, stableMaster(state)];
-  if (master === null || isDataReplaced(state)) return;
+  // A restore stops the master on purpose, and earlier crashes say nothing about the new data.
+  if (isDataReplaced(state)) return void Object.assign(tenure, { crashes: null, isCrashed: false });
+  if (master === null) return;
   const health = healthOf(state, master);
   // With a small quorum, a partitioned monitor would mistake its own isolation for a crash.
   const isLost = state.isOdown && isUnusable(health) && countAgreeing(state, master) >= needed(state);

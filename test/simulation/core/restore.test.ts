@@ -67,6 +67,21 @@ describe('a restore', () => {
       expect([isHealthy(world), writableServers(world)]).to.deep.equal([true, [S(n)]]);
     });
 
+  it('ends a streak of crashes, which were those of the former data', () => {
+    const world = healthyWorld();
+    for (let n = 0; n < 3; n++) {
+      request(world, stepOn(5, 'saving'), stepOn(5, 'loading'));
+      world.killServer(5);
+      world.server(5).restart('empty');
+      request(world, stepOn(5, 'loaded'), force(5), END);
+      world.server(5).fault = { kind: 'loading' };
+      world.run(500);
+      world.server(5).fault = null;
+      world.run(1500);
+      expect(writableServers(world)).to.deep.equal([S(5)]);
+    }
+  });
+
   it('gives the master the rest of its lease to refuse writes, and no more', () => {
     const fences: { askMs: number; spareMs: number }[] = [];
     const watchFences = (): Observer => ({
