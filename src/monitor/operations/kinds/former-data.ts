@@ -19,7 +19,8 @@ export const copiesSchema = z.readonly(
   ),
 );
 
-const PROBE = { timeoutMs: 2000, everyMs: 25 };
+/** An answer to the first request comes too soon to count, and the next periodic probe may come too late. */
+const PROBE = { timeoutMs: 2000, everyMs: 125 };
 
 /**
  * Saves the data of this host's server, unless one of the copies is known to contain all of it.
@@ -71,7 +72,10 @@ function isFenced({ snapshotOf, documentOf }: Context, group: string): boolean {
 async function probeOwnServer({ host, timers, snapshotOf }: Context, group: string): Promise<View | undefined> {
   const [sinceMs, own] = [timers.nowMs(), () => findLocalServer(snapshotOf(group))];
   const isFresh = (): boolean => isAnsweredSince(own()?.server, timers.nowMs() - sinceMs);
-  host.probeNow(group);
-  await pollUntil(timers, isFresh, PROBE);
+  const askUnlessFresh = (): boolean => {
+    if (!isFresh()) host.probeNow(group);
+    return isFresh();
+  };
+  await pollUntil(timers, askUnlessFresh, PROBE);
   return isFresh() ? own()?.view : undefined;
 }
