@@ -51,6 +51,8 @@ describe('ts setup --tls on a cluster of Valkey servers that was set up without 
       await host.until(
         'grep -c BEGIN /etc/quorate/authorities.pem /etc/quorate/issued-telemetry.pem | grep -c :2 | grep 2',
       );
+    // A monitor loads its new certificate a moment later.
+    for (const host of site.hosts.slice(0, 2)) await host.until(`ts config show --monitor ${host.address}`);
     for (const address of ['10.0.0.7', '10.0.0.6']) {
       await master.run(`ts switchover ${address}`);
       await site.settle();

@@ -57,7 +57,7 @@ describe('the shared settings of PostgreSQL', () => {
   it('stop a restart at the first server that cannot start, which returns with its former value', async () => {
     await set('parameters.shared_buffers', '7TB');
     const { code, stderr } = await tsOn(master, 'restart');
-    expect([code, stderr.match(/^Step \d+ of \d+: Restarting/gm)?.length]).to.deep.equal([1, 1]);
+    expect([code, stderr.match(/^Step \d+ of \d+: Restarting/gm)?.length], stderr).to.deep.equal([1, 1]);
     expect(stderr).to.match(/failed to start: FATAL/);
     expect(await lab.settle()).to.equal(master);
     await unset('parameters');
