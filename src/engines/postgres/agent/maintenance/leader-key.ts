@@ -41,7 +41,7 @@ export class LeaderKey {
 
   problem(): Problem | null {
     if (!this.isInDoubt() || (this.#failure === null && !this.#isOverdue())) return null;
-    const detail = `it could be a second primary, because Patroni's leader key is not confirmed: ${this.#failure ?? 'etcd does not answer'}. To return it to Patroni, see docs/start/coming-from-patroni.md#rolling-back. ${this.#wayOut()}`;
+    const detail = `it could be a second primary, because Patroni's leader key is not confirmed: ${this.#failure ?? 'etcd does not answer'}. Restore the contact with etcd, or return the server to Patroni: see docs/start/coming-from-patroni.md#if-the-first-host-is-lost. ${this.#wayOut()}`;
     return { fault: 'not-ready', detail };
   }
 
