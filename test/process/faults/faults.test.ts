@@ -24,6 +24,11 @@ describe('three hosts with real servers', () => {
   });
   after(() => bed.close());
 
+  async function setDownAfter(value: string): Promise<void> {
+    const { code, stderr } = await bed.ts(1, 'config', 'set', 'down_after', value, '--yes');
+    expect(code, stderr).to.equal(0);
+  }
+
   it('promotes a replica when the master is killed, and makes the old master a replica when it returns', async () => {
     const writer = bed.writer();
     await waitFor('a first write', () => writer.log.acknowledged.length > 20);
@@ -142,6 +147,9 @@ describe('three hosts with real servers', () => {
   });
 
   it('replaces a master that is back from its snapshot before any monitor notices, and lets it serve no full sync', async () => {
+    // The stopped monitors use up the lease. With too little left, a fence on a busy machine ends in a suspension.
+    await setDownAfter('30s');
+    await bed.waitFor('the longer lease', 1, ({ lease }) => (lease.remaining_ms ?? 0) > 10_000);
     const master = bed.server(1);
     await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
     await master.save();
@@ -156,7 +164,11 @@ describe('three hosts with real servers', () => {
     for (const n of [1, 2, 3]) bed.monitor(n).kill('SIGCONT');
     const successor = await bed.waitForSuccessor(1, [2]);
     expect(await bed.server(successor).cli('GET', 'unsaved')).to.equal('x');
-    await waitFor('the write on the old master', async () => (await master.cli('GET', 'unsaved')) === 'x', 15_000);
+    const hasWrite = async () => (await master.cli('GET', 'unsaved')) === 'x';
+    await waitFor('the write on the old master', hasWrite, 15_000).catch((cause: unknown) => {
+      throw new Error(bed.log(1).split('\n').slice(-30).join('\n'), { cause });
+    });
+    await setDownAfter('5s');
   });
 
   it('keeps a master fenced that restarts from an old snapshot during a pause, and saves its replicas if it is forced', async () => {
